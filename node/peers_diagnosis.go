@@ -40,6 +40,10 @@ func (h *Hospital) Unreachable(p protocol.Party) string {
 		return h.peers.problem[p]
 	}
 
+	if h.gater.isBlocked(p) {
+		return "no answer; a simulated fault has cut the line"
+	}
+
 	// A member without an address is never dialled directly, so no failed dial explains its absence.
 	if !h.hasAddress(p) {
 		return h.explainOutboundOnly(!h.peers.lost[p].IsZero())

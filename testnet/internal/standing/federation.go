@@ -38,6 +38,8 @@ type Federation struct {
 	opener  *Playground // that has founded or resumed it; the zero value if none has
 
 	commands net.Listener // where other commands ask for something
+
+	cutting sync.Mutex // see cutLines
 }
 
 // Table is a hospital of a federation: its name, and the source of its rows. A member without patients has no file.

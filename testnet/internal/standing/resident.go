@@ -31,6 +31,10 @@ type Resident struct {
 	process *rig.Process // nil while it is stopped
 	fault   string       // the injected fault, until it is healed
 
+	// The federation's lock cutting guards these.
+	apart  protocol.Set // the hospitals from which that fault separates it
+	cutOff protocol.Set // the hospitals that its process has been told to block
+
 	peers atomic.Int32 // as the node has last reported
 }
 
@@ -73,6 +77,16 @@ func (r *Resident) State() string {
 
 // Start starts the node, unless it runs, and returns when it can be reached.
 func (r *Resident) Start(ctx context.Context) error {
+	if err := r.start(ctx); err != nil || r.State() != Running {
+		return err
+	}
+
+	// A new process blocks nobody, and has no fault of its own.
+	r.federation.cutLines(func() { r.apart, r.cutOff = protocol.Set{}, protocol.Set{} })
+	return nil
+}
+
+func (r *Resident) start(ctx context.Context) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.process != nil && r.process.Running() {
@@ -168,7 +182,7 @@ func (r *Resident) Strike(kind string) error {
 	case protocoltest.Pause:
 		r.withProcess(func(p *rig.Process) { p.Freeze(true) })
 	case protocoltest.Disconnect:
-		r.send(rig.Order{CutOff: &node.Everybody})
+		r.separate(node.Everybody)
 	default:
 		r.send(rig.Order{Faults: &rig.MessageFaults{kind}})
 	}
@@ -215,7 +229,7 @@ func (f *Federation) Part(names []string) error {
 
 	for _, r := range members {
 		f.console.setState(r.Name, protocoltest.Partition)
-		r.send(rig.Order{CutOff: &rest})
+		r.separate(rest)
 		r.setFault(protocoltest.Partition)
 	}
 	return nil
@@ -244,9 +258,39 @@ func (r *Resident) Heal(ctx context.Context) error {
 
 // clearFault reconnects the hospital to all others, and ends its message faults.
 func (r *Resident) clearFault() {
-	r.send(rig.Order{CutOff: &protocol.Set{}, Faults: &rig.MessageFaults{}})
+	r.separate(protocol.Set{})
+	r.send(rig.Order{Faults: &rig.MessageFaults{}})
 	r.setFault("")
 	r.federation.console.setState(r.Name, r.State())
+}
+
+// separate cuts the lines between this hospital and some others, in place of those that its fault has cut so far.
+func (r *Resident) separate(from protocol.Set) {
+	r.federation.cutLines(func() { r.apart = from })
+}
+
+// cutLines makes a change, and then has each cut line blocked at both ends. A node whose calls are answered and then refused would blame
+// its peer's roster.
+func (f *Federation) cutLines(change func()) {
+	f.cutting.Lock()
+	defer f.cutting.Unlock()
+	change()
+
+	var cut [protocol.MaxParties + 1]protocol.Set
+	for i, r := range f.members {
+		self := protocol.Party(i + 1)
+		cut[self] = cut[self].Or(r.apart)
+		for _, other := range r.apart.Parties() {
+			cut[other].Add(self)
+		}
+	}
+
+	for i, r := range f.members {
+		if r.cutOff != cut[i+1] {
+			r.cutOff = cut[i+1]
+			r.send(rig.Order{CutOff: new(r.cutOff)})
+		}
+	}
 }
 
 func (r *Resident) send(o rig.Order) { r.withProcess(func(p *rig.Process) { p.Send(o) }) }

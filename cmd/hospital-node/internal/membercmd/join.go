@@ -161,6 +161,10 @@ func found(ctx context.Context, a *cli.App, f *foundFlags) (_ *foundReport, err 
 	if why, flags := describeHolderLimit(tolerated); why != "" {
 		a.Printf("\n%s To use it, repeat this command with %s before you send the invitations.\n", why, flags)
 	}
+	if len(r.Invitations) > 1 {
+		a.Printf("\nUnless another hospital joins with --address, all others depend on %s as their only relay: while its node is off,\n"+
+			"they cannot connect to each other, and studies pause.\n", f.name)
+	}
 	a.Printf("\nThey can join only while this hospital's node is running: %s\n", installed.startCommand(f.home))
 	return r, nil
 }
