@@ -17,6 +17,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/strict"
+	"consilium/internal/node/health"
 	"consilium/node/identity"
 	"consilium/node/roster"
 )
@@ -41,10 +42,11 @@ type Settings struct {
 
 	Program string `toml:"program,omitempty"`
 
-	Page      string `toml:"page,omitempty"`
-	PageURL   string `toml:"page_url,omitempty"`
-	PageLogin string `toml:"page_login,omitempty"`
-	Notify    string `toml:"notify,omitempty"`
+	Page      string   `toml:"page,omitempty"`
+	PageURL   string   `toml:"page_url,omitempty"`
+	PageLogin string   `toml:"page_login,omitempty"`
+	Notify    string   `toml:"notify,omitempty"`
+	NotifyOn  []string `toml:"notify_on,omitempty"`
 
 	Title                 string `toml:"title,omitempty"`
 	Country               string `toml:"country,omitempty"`
@@ -87,8 +89,10 @@ var explanations = []Explanation{
 		Example: `"https://consilium.dresden.example"`},
 	{Key: "page_login", Meaning: "HTTP header in which that proxy names the signed-in person; nothing else may reach the page",
 		Default: "people choose passphrases", Example: `"X-Remote-User"`},
-	{Key: "notify", Meaning: "command to run when a study awaits a decision; the message is its standard input", Default: "none",
-		Example: `"curl -s -d @- https://chat.dresden.example/consilium"`},
+	{Key: "notify", Meaning: "command to run for the events of notify_on; the message is its standard input, and CONSILIUM_EVENT names " +
+		"the events", Default: "none", Example: `"curl -s -d @- https://chat.dresden.example/consilium"`},
+	{Key: "notify_on", Meaning: "when to run notify: a study awaits a decision, has stalled for five minutes, has resumed or has ended, or a " +
+		"code waits for confirmation", Default: `["decision"]`, Example: `["decision", "stalled", "resumed", "ended", "code"]`},
 	{Key: "title", Meaning: "full name of this hospital, shown to all members", Default: "its name",
 		Example: `"University Hospital Dresden"`},
 	{Key: "country", Meaning: "country of this hospital, shown to all members", Default: "none", Example: `"Germany"`},
@@ -173,6 +177,9 @@ func ReadSettings(home string) (s Settings, err error) {
 	if err := s.checkTransport(); err != nil {
 		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "transport"), err)
 	}
+	if err := s.checkNotifyOn(); err != nil {
+		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "notify_on"), err)
+	}
 
 	if s.Data != "" && !filepath.IsAbs(s.Data) {
 		s.Data = filepath.Join(home, s.Data)
@@ -196,6 +203,18 @@ func (s Settings) checkTransport() error {
 		return fmt.Errorf(`transport = %q is unknown: write "tcp", or delete the line for QUIC and TCP`, s.Transport)
 	case s.isTCPOnly() && len(s.Listen) > 0 && !listensOnTCP:
 		return errors.New(`transport = "tcp", and listen has no address for TCP: add one such as /ip4/0.0.0.0/tcp/443`)
+	}
+	return nil
+}
+
+func (s Settings) checkNotifyOn() error {
+	if s.NotifyOn != nil && len(s.NotifyOn) == 0 {
+		return errors.New("notify_on names no event: name one, or delete the lines notify and notify_on to get no notifications")
+	}
+	for _, event := range s.NotifyOn {
+		if !slices.Contains(health.Events, event) {
+			return fmt.Errorf("notify_on has the unknown event %q: choose among %s", event, strings.Join(health.Events, ", "))
+		}
 	}
 	return nil
 }

@@ -174,3 +174,13 @@ func TestADraftIsDecidedHere(t *testing.T) {
 		return err == nil && there.Person == "Erik Muster"
 	})
 }
+
+func TestTheDetailsOfRisksAreBehindAFold(t *testing.T) {
+	h := newHouse(t, Settings{})
+	page := h.read("/studies/"+h.study, h.signIn(h.invite("Anna Weber", false)))
+
+	lines, details, _ := strings.Cut(page, "<summary>Details and remedies")
+	same(t, strings.Contains(lines, "<li>Other members may reconstruct"), true)
+	same(t, strings.Contains(lines, "The remedies are"), false)
+	same(t, strings.Contains(details, "The remedies are"), true)
+}

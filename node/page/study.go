@@ -28,6 +28,8 @@ type studyView struct {
 	Text                string // SHA-256 of the approval text, which the record keeps with the decision
 	Contact             contact
 	Brief               study.Brief
+	Risks               []string
+	HasRiskDetails      bool
 	Items               string
 	Patients            string
 	Provenance          catalogue.Provenance
@@ -108,6 +110,7 @@ func (p *Server) view(f *service.Shown) studyView {
 		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Spec.Brief(f.Provenance.Entry.Members()),
 		Weigh: p.weigh(f), State: f.Now, Misfits: f.Reasons, Provenance: f.Provenance,
 	}
+	v.Risks, v.HasRiskDetails = v.Brief.Risks()
 
 	if n := len(v.Brief.Items); n > 0 {
 		v.Items = fmt.Sprintf("%s for each patient: %s.", words.Capital(words.Number(n)+" "+words.Plural(n, "item")),

@@ -36,6 +36,10 @@ func TestApproversAreWarnedOfATestKey(t *testing.T) {
 				t.Errorf("%d bits, warning wanted: %v\n%s%q", bits, want, shown.Text, h.pages.weigh(shown))
 			}
 
+			if strings.Contains(shown.Text, "with a test key, which anybody can undo") != want {
+				t.Errorf("%d bits: want the protection of a test key (%t) in:\n%s", bits, want, shown.Text)
+			}
+
 			shown.Implausible = []string{"Age is replaced."}
 			if points := h.pages.weigh(shown); points[0] != shown.Implausible[0] {
 				t.Errorf("%d bits: want the replaced input first, got %q", bits, points)

@@ -118,8 +118,14 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		shown.Provenance.Start = describeStart(e)
 	}
 
-	// What is particular to this study and this hospital comes before what every study of its kind reveals.
 	brief := p.Spec.Brief(e.Members())
+	risks, isShortened := brief.Risks()
+	if isShortened {
+		risks = append(risks, fmt.Sprintf("Details and remedies: `hospital-node study show %s --verbose`", p.Name))
+	}
+	shown.Provenance.Risks = strings.Join(risks, "\n")
+
+	// What is particular to this study and this hospital comes before what every study of its kind reveals.
 	lines := []Line{
 		{"Cannot run", strings.Join(shown.Reasons, "\n")},
 		{"Your table", strings.Join(shown.Implausible, "\n")},
@@ -142,7 +148,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Uses", words.And(brief.Items)},
 		{"Leaves", brief.Leaves},
 		{"Others see", strings.Join(brief.Seen, "\n")},
-		{"Possible", strings.Join(brief.Possible, "\n")},
+		{risksTitle, strings.Join(brief.Possible, "\n")},
 		{"Takes", j.Takes()},
 		{"Definitions", describeDefinitions(j)},
 	}

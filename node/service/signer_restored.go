@@ -2,8 +2,11 @@ package service
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
+	"consilium/internal/node/catalogue"
+	"consilium/internal/node/withdrawal"
 	"consilium/node/internal/restore"
 	"consilium/node/proposal"
 	"consilium/node/record"
@@ -48,6 +51,13 @@ func isFinal(said *proposal.Statement) bool {
 func (s *signer) owesNo(study *proposal.Study) bool {
 	_, isRejected := s.facts.rejection(study)
 	return isRejected && s.book.Study(study.ID) != nil && !isFinal(study.Said(s.hospital.Self))
+}
+
+// hasMissedNo reports whether a person here has said no to a study of an earlier epoch, which closed before that could be signed.
+func (s *signer) hasMissedNo(e *catalogue.Entry) bool {
+	no, isRejected := s.facts.rejection(e.Study)
+	isWithdrawn := slices.ContainsFunc(s.withdrawals, func(w withdrawal.Withdrawal) bool { return w.Concerns(e.Study) })
+	return (isRejected && !no.Follows || isWithdrawn) && !isFinal(e.Study.Said(e.Self))
 }
 
 // hasBegun reports whether this hospital knows that it has begun a study. The notice of that may be lost, so the record counts too.

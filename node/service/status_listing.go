@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"net/http"
 	"strings"
 	"time"
 
@@ -166,6 +167,24 @@ func (s *Service) list(e *catalogue.Entry) Listed {
 	return l
 }
 
+// serveStates is a List that is cheap enough to poll: it reads no table, and gives only the name, hash, state and date of a closed study.
+func (s *Service) serveStates(r *http.Request) (any, error) {
+	var all []Listed
+	if err := s.inspect(r.Context(), func() error {
+		for _, e := range s.catalogue().Entries {
+			l := Listed{Name: e.Name, Hash: e.Hash, State: e.State, Proposed: e.Proposed}
+			if !e.State.Closed() {
+				l = s.list(e)
+			}
+			all = append(all, l)
+		}
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	return all, nil
+}
+
 // listDecisions adds what the members of the study's own roster have decided.
 func (s *Service) listDecisions(e *catalogue.Entry, l *Listed) {
 	study := e.Study
@@ -189,7 +208,7 @@ func (s *Service) listDecisions(e *catalogue.Entry, l *Listed) {
 		l.Decisions = append(l.Decisions, d)
 	}
 
-	if s.signer.owesNo(study) {
+	if s.signer.owesNo(study) || e.Earlier && s.signer.hasMissedNo(e) {
 		l.Answers[e.Roster.Name(e.Self)] = new("no")
 	}
 	if mine := l.Answers[e.Roster.Name(e.Self)]; mine != nil {

@@ -25,6 +25,7 @@ type Members struct {
 	KeyHolders int  // of the federation's Paillier key; 0: as many as make one together
 	KeyBits    int  // of that key; 0: the usual size
 	DealtKey   bool // one party made that key
+	TestKey    bool // that key is published, or too short to protect anything
 }
 
 // Brief describes in sentences what a study does, for the people who decide about it.
@@ -72,7 +73,7 @@ func (s *Study) Brief(m Members) Brief {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
 	}
 	s.briefEncryption(m, &b)
-	b.Exact = append(b.Exact, Fact{"Protection", append([]string{s.describeScheme()}, s.describeQuorum(m)...)})
+	b.Exact = append(b.Exact, Fact{"Protection", append([]string{s.describeScheme(m)}, s.describeQuorum(m)...)})
 	return b
 }
 
@@ -268,14 +269,15 @@ func (sharedTask) brief(s *Study, m Members) Brief {
 	})
 }
 
+const noPrivacyRisk = "This training has no differential privacy. So other members may reconstruct the data of individual patients from it."
+
 // describeReconstruction says what members can do with the exact steps of a training, each of which is computed from a batch.
 func describeReconstruction(rounds int, batch string) string {
 	seen := "up to " + words.Count(rounds, "round")
 	if rounds == 0 { // they follow from a script's epochs
 		seen = "all rounds"
 	}
-	return "This training has no differential privacy. So other members may reconstruct the data of individual patients from it. " +
-		fmt.Sprintf("They see %s, each computed from %s.", seen, batch)
+	return noPrivacyRisk + fmt.Sprintf(" They see %s, each computed from %s.", seen, batch)
 }
 
 // briefTraining adds to b what holds for all studies that train a model.
@@ -368,12 +370,17 @@ func definition(v *table.Variable) string {
 }
 
 // describeScheme names the method that hides a hospital's numbers from the others.
-func (s *Study) describeScheme() string {
+func (s *Study) describeScheme(m Members) string {
 	switch s.Scheme {
 	case protocol.SchemeMasked:
 		return "Random masks that cancel out in the total. A quantum computer could undo them."
 	case protocol.SchemePaillier:
-		const plain = "Paillier encryption with a key that no hospital has alone. A quantum computer could undo it."
+		plain := "Paillier encryption with a key that no hospital has alone. A quantum computer could undo it."
+		if m.TestKey {
+			plain = "Paillier encryption with a test key, which anybody can undo."
+		} else if m.DealtKey {
+			plain = "Paillier encryption with a key that one party made, and may have kept. A quantum computer could undo it."
+		}
 		if s.Hybrid {
 			return plain + " Long lists of numbers use lattice encryption (ring-LWE), whose keys Paillier protects; whoever breaks either can read them."
 		}

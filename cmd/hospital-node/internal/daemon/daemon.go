@@ -5,11 +5,13 @@ package daemon
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
+	"sync"
+	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
+	"consilium/cmd/hospital-node/internal/notify"
 	"consilium/internal/base/words"
 	"consilium/internal/node/ipc"
 	"consilium/node"
@@ -39,6 +41,8 @@ type Config struct {
 
 	// Rounds is passed on as service.Options.Rounds.
 	Rounds func(ctx context.Context, study string, cfg *rounds.Config) context.Context
+
+	send func(ctx context.Context, events, message string) error // in tests, takes the place of the command notify
 }
 
 // Report describes a node's run under its last roster. It is the output of `run --json`.
@@ -48,17 +52,24 @@ type Report struct {
 	Traffic node.Traffic   `json:"traffic"`
 }
 
-type daemon struct{ Config }
+type daemon struct {
+	Config
+	notifier *notify.Notifier
+}
 
 // Run takes part in the studies that people approve, until ctx ends. The report is nil if the node has not come to serve studies.
 // Mistakes in the home's files are returned as a *home.InputError.
 func Run(ctx context.Context, c Config) (*Report, error) {
-	d := &daemon{c}
+	d := &daemon{c, notify.New(c.Home, c.Settings, c.Logger)}
 	if d.StopMonitor == nil {
 		d.StopMonitor = node.MonitorStart(d.Settings.Metrics)
 	}
 	defer func() { d.StopMonitor() }()
+
+	// A second process on this home is about to be refused, and must not repeat the notifications of the first.
+	isSecond := ipc.IsServing(d.Home)
 	defer ipc.MarkServing(d.Home)()
+	defer d.startNotifier(isSecond)()
 
 	// Each pass runs under one roster. When the home adopts the next, the node is closed and opened again.
 	for {
@@ -71,6 +82,31 @@ func Run(ctx context.Context, c Config) (*Report, error) {
 			return report, err
 		}
 		d.StopMonitor = node.MonitorStart(d.Settings.Metrics)
+	}
+}
+
+// startNotifier runs the notifier until stop is called. It outlives every roster, and reports the code of the first.
+func (d *daemon) startNotifier(awaitsLock bool) (stop func()) {
+	if d.send != nil {
+		d.notifier.Send = d.send
+	}
+	var delay time.Duration
+	if awaitsLock {
+		delay = 2 * lockTimeout
+	}
+
+	ctx, cancel := context.WithCancel(context.Background())
+	var running sync.WaitGroup
+	running.Go(func() {
+		select {
+		case <-ctx.Done():
+		case <-time.After(delay):
+			d.notifier.Run(ctx)
+		}
+	})
+	return func() {
+		cancel()
+		running.Wait()
 	}
 }
 
@@ -108,7 +144,6 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 
 	// The page needs the service, and the service's routes need the page, so the callback reads pages only when it runs.
 	var pages *page.Server
-	waiting := make(chan string, 1)
 	s, err := service.New(h, service.Options{
 		Routes: func(all *http.ServeMux) {
 			if pages != nil {
@@ -123,9 +158,8 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 			}
 		},
 		Asked: func(study *proposal.Study, by string) {
-			select {
-			case waiting <- fmt.Sprintf("%s asks %s to take part in the study %s: %q", by, h.Name(h.Self), study.Name, study.Purpose):
-			default: // a notification is pending already
+			if !study.State().Closed() && study.Said(h.Self) == nil { // a home that catches up also hears of past studies
+				d.notifier.Ask(study, by, h.Name(h.Self))
 			}
 		},
 	})
@@ -136,9 +170,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 	if pages, err = d.openPage(ctx, s, h); err != nil {
 		return nil, false, err
 	}
-	if d.Settings.Notify != "" {
-		h.Go(func() { notify(ctx, h.Logger, d.Settings.Notify, waiting, pages.URL) })
-	}
+	d.notifier.SetPage(pages.URL())
 
 	if !d.Together { // the homes of a testnet are thrown away
 		h.Go(func() { keepReserve(ctx, d.Home) })

@@ -78,6 +78,9 @@ type member struct {
 	cancel context.CancelFunc // nil while the node is off
 	done   chan struct{}
 	starts atomic.Int32 // of its node, also with a new roster
+
+	notifyOn []string // unless it is nil, its node sends notifications to inbox
+	inbox    inbox
 }
 
 // simulate runs a test on n running hospitals with tables.
@@ -172,6 +175,13 @@ func (m *member) start() {
 			o.NewHost = m.network.Host
 			o.Dial = func(p protocol.Party) []string { return addressOf(o.Roster.Name(p)) }
 		},
+	}
+
+	if m.notifyOn != nil {
+		config.Settings.Name = m.name
+		config.Settings.Notify = "replaced"
+		config.Settings.NotifyOn = m.notifyOn
+		config.send = m.inbox.receive
 	}
 
 	ctx, cancel := context.WithCancel(context.Background())

@@ -369,6 +369,7 @@ func (s *schedule) checkEnd() {
 
 		h.stop()
 		h.checkRecord()
+		s.checkNotifications(h)
 		if !slices.Contains(s.remaining, h) {
 			s.auditReceipts(h)
 		}

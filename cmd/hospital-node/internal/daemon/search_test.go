@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
+	"consilium/internal/node/health"
 	"consilium/internal/node/simhost"
 	"consilium/internal/test/drawn"
 	"consilium/internal/test/long"
@@ -170,6 +171,9 @@ func (d *desk) play(t *testing.T, thresholds protocol.Thresholds, seed uint64, s
 func (s *schedule) admit(m *member) *hospital {
 	h := &hospital{member: m, finalModels: map[string][sha256.Size]byte{}}
 	require.NoError(s.t, s.importTable(h, 60))
+	if len(s.hospitals) == 0 { // polling is costly, so one hospital stands for all
+		m.notifyOn = health.Events
+	}
 	h.disk = watchDisk(s.t, m.dir)
 	s.hospitals = append(s.hospitals, h)
 	return h

@@ -3,6 +3,7 @@ package nodecmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net"
@@ -32,9 +33,10 @@ import (
 )
 
 type doctorFlags struct {
-	home   string
-	roster string
-	given  *pflag.FlagSet
+	home       string
+	roster     string
+	testNotify bool
+	given      *pflag.FlagSet
 }
 
 // doctorReport says what is wrong with a home and its node.
@@ -87,6 +89,9 @@ func NewDoctor(a *cli.App) *cobra.Command {
 		RunE: a.Reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			f.given = cmd.Flags()
 			r, err := examine(cmd.Context(), f)
+			if r != nil && f.testNotify {
+				err = errors.Join(err, r.testNotify(cmd.Context(), f.home))
+			}
 			if r != nil {
 				r.print(a)
 			}
@@ -95,6 +100,7 @@ func NewDoctor(a *cli.App) *cobra.Command {
 	}
 	cli.HomeFlag(cmd, &f.home)
 	cmd.Flags().StringVar(&f.roster, "roster", "", "the signed roster (default: roster.toml in the home)")
+	cmd.Flags().BoolVar(&f.testNotify, "test-notify", false, "send a test message through the command of the setting notify")
 	return cmd
 }
 
@@ -140,6 +146,9 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 		r.Notes = append(r.Notes, without)
 	}
 	r.examineTable(ctx, f.home)
+	if home.NotifyOn != nil && home.Notify == "" {
+		r.Notes = append(r.Notes, "The setting notify_on has no effect, because notify names no command.")
+	}
 	if r.testKey = members.HasTestKey(); r.testKey {
 		r.Notes = append(r.Notes, "The federation's Paillier key is a test key and protects nothing. Before any study with scheme paillier "+
 			"on real patients, replace it: hospital-node keys make")

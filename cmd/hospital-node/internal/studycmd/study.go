@@ -100,7 +100,8 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 
 	cmd := a.Group("study", "Propose, approve and follow studies",
 		propose, newStudyList(a), newStudyResults(a), newStudyVariables(a), newStudyDelete(a),
-		one("show", "Show what a study asks, what leaves the hospital, and who sees it", "", showStudy),
+		one("show", "Show what a study asks, what leaves the hospital, and who sees it",
+			"Each risk has one line, the gravest first. --verbose gives their details and remedies.", showStudy),
 		one("approve", "Approve a study for this hospital",
 			"Shows the study unless you have seen it, and approves it. It starts when enough hospitals have\n"+
 				"approved it and are connected.", approveStudy),
@@ -117,6 +118,14 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 		"approved. A study starts automatically when enough hospitals have approved it and are connected. A\n" +
 		"rejection is final."
 	return cmd
+}
+
+// approvalText returns what a person reads of a study. Only --verbose has the details of its risks.
+func approvalText(a *cli.App, shown *service.Shown) string {
+	if a.Verbose {
+		return shown.Text
+	}
+	return cmp.Or(shown.Provenance.Short, shown.Text) // a node of release 0.14.0 has no short form
 }
 
 // howToApprove returns the command that approves a study together with the consents it needs, or "" if it needs none or is decided.
