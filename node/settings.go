@@ -91,8 +91,8 @@ var explanations = []Explanation{
 		Default: "people choose passphrases", Example: `"X-Remote-User"`},
 	{Key: "notify", Meaning: "command to run for the events of notify_on; the message is its standard input, and CONSILIUM_EVENT names " +
 		"the events", Default: "none", Example: `"curl -s -d @- https://chat.dresden.example/consilium"`},
-	{Key: "notify_on", Meaning: "when to run notify: a study awaits a decision, has stalled for five minutes, has resumed or has ended, or a " +
-		"code waits for confirmation", Default: `["decision"]`, Example: `["decision", "stalled", "resumed", "ended", "code"]`},
+	{Key: "notify_on", Meaning: "when to run notify: a study awaits a decision, has stalled for five minutes, has resumed or has ended, " +
+		"or a code waits for confirmation", Default: `["decision"]`, Example: `["decision", "stalled", "resumed", "ended", "code"]`},
 	{Key: "title", Meaning: "full name of this hospital, shown to all members", Default: "its name",
 		Example: `"University Hospital Dresden"`},
 	{Key: "country", Meaning: "country of this hospital, shown to all members", Default: "none", Example: `"Germany"`},

@@ -70,11 +70,12 @@ func TestSumRefusesAValueThatCouldOverflowAndKeepsTheNameFree(t *testing.T) {
 		var all sync.WaitGroup
 		for _, h := range hospitals {
 			all.Go(func() {
-				if got, _, err := Sum(t.Context(), h, "totals", []int64{1 << 59}, limit); err == nil || !strings.Contains(err.Error(), "overflow") {
+				got, _, err := Sum(t.Context(), h, "totals", []int64{1 << 59}, limit)
+				if err == nil || !strings.Contains(err.Error(), "overflow") {
 					t.Errorf("three values of 2⁵⁹ give %v, %v; want a refusal", got, err)
 				}
 
-				got, _, err := Sum(t.Context(), h, "totals", []int64{largest, -largest, 1}, limit)
+				got, _, err = Sum(t.Context(), h, "totals", []int64{largest, -largest, 1}, limit)
 				if want := []int64{3 * largest, -3 * largest, 3}; err != nil || !slices.Equal(got, want) {
 					t.Errorf("got %v, %v; want %v", got, err, want)
 				}

@@ -47,7 +47,8 @@ func TestByDefaultOnlyDecisionsAreSentAndGathered(t *testing.T) {
 		for range maxLines + 7 {
 			n.Ask(&proposal.Study{Name: "flood"}, "bern", "chur")
 		}
-		if got := <-sent; !strings.HasPrefix(got, "01:00 decision: ") || strings.Count(got, "flood") != maxLines || !strings.Contains(got, "7 more") {
+		got := <-sent
+		if !strings.HasPrefix(got, "01:00 decision: ") || strings.Count(got, "flood") != maxLines || !strings.Contains(got, "7 more") {
 			t.Errorf("want one message of %d studies after a minute, got %s", maxLines, got)
 		}
 	})

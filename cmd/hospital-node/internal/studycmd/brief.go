@@ -17,7 +17,8 @@ func remarksOnTable(a *cli.App, all []string) []string {
 	return outofrange.Brief(all)
 }
 
-// approvalText returns a study's text with only these remarks. --json and the record keep the whole text.
+// approvalText returns a study's text with only these remarks, and a line for each risk. --verbose, --json and the record keep the
+// whole text.
 func approvalText(a *cli.App, shown *service.Shown) string {
 	render := func(remarks []string) (text string) {
 		title := "Your table"
@@ -27,5 +28,10 @@ func approvalText(a *cli.App, shown *service.Shown) string {
 		}
 		return text
 	}
-	return strings.Replace(shown.Text, render(shown.Implausible), render(remarksOnTable(a, shown.Implausible)), 1)
+
+	text := shown.Provenance.Short
+	if a.Verbose || text == "" { // a node of release 0.14.0 has no short form
+		text = shown.Text
+	}
+	return strings.Replace(text, render(shown.Implausible), render(remarksOnTable(a, shown.Implausible)), 1)
 }

@@ -120,14 +120,6 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 	return cmd
 }
 
-// approvalText returns what a person reads of a study. Only --verbose has the details of its risks.
-func approvalText(a *cli.App, shown *service.Shown) string {
-	if a.Verbose {
-		return shown.Text
-	}
-	return cmp.Or(shown.Provenance.Short, shown.Text) // a node of release 0.14.0 has no short form
-}
-
 // howToApprove returns the command that approves a study together with the consents it needs, or "" if it needs none or is decided.
 func howToApprove(l *service.Listed) string {
 	if l.Mine != "" || l.State.Closed() || len(l.Consents) == 0 {
