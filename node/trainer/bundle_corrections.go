@@ -15,7 +15,7 @@ const (
 	rawOutcome          = "raw_outcome"
 )
 
-var knownCorrections = append(slices.Clone(correctionsOf0140), "training_step")
+var knownCorrections = append(slices.Clone(correctionsOf0140), "training_step", "run_config")
 
 var correctionsOf0140 = append(slices.Clone(correctionsOf080), rawOutcome)
 

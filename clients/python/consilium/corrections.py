@@ -16,9 +16,10 @@ FROZEN_ENTRIES = "frozen_entries"  # entries of the state_dict that are neither 
 SCRIPTED_PARAMETERS = "scripted_parameters"  # the parameters of a module from torch.jit.load are not taken for buffers
 RAW_OUTCOME = "raw_outcome"  # the Poisson loss gets a numeric outcome in its own unit
 TRAINING_STEP = "training_step"  # the short form takes its loss from that method of the model
+RUN_CONFIG = "run_config"  # a Flower client gets the settings of pyproject.toml, and those named config.KEY or node.KEY
 
 ALL = (STANDARDISED_OUTCOME, *PROBABILITIES.values(), BATCH_HOOKS, EXACT_BATCH, EXACT_ARGUMENTS, FLOAT_NUMBERS, FROZEN_ENTRIES,
-       SCRIPTED_PARAMETERS, RAW_OUTCOME, TRAINING_STEP)
+       SCRIPTED_PARAMETERS, RAW_OUTCOME, TRAINING_STEP, RUN_CONFIG)
 
 
 def request(study: dict[str, Any], name: str) -> bool:

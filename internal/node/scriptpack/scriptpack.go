@@ -22,10 +22,11 @@ import (
 
 // Request describes a program and its author's data.
 type Request struct {
-	Dir     string // in which the command starts
-	Command []string
-	Files   []string // to pack, relative to Dir
-	Reads   string   // the value of --reads
+	Dir      string // in which the command starts
+	Command  []string
+	Files    []string // to pack, relative to Dir
+	Reads    string   // the value of --reads
+	Settings []string // as NAME=VALUE
 
 	Tables     []string       // the hospitals' tables or folders, as the user has named them
 	Own        *table.Mapping // the author's table, if Tables lacks it
@@ -71,6 +72,10 @@ func (r Request) Pack(ctx context.Context) (p *Pack, err error) {
 			return nil, err
 		}
 	}
+	if r.needsFlowerProject() {
+		r.Files = distinct(append(slices.Clone(r.Files), flowerProject))
+	}
+
 	p.Warnings = r.NoteMissingColumns(ctx)
 	if !r.IsScript() {
 		if r.IsTestnet && !slices.ContainsFunc(r.Tables, reads.IsDir) {

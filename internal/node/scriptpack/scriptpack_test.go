@@ -107,3 +107,13 @@ func TestATestnetLeavesItsTableOutOfAFolder(t *testing.T) {
 		t.Errorf("[reads] is %v, and the author reads %q; want none, and the names of the table and of the missing column", p.Reads, said)
 	}
 }
+
+func TestAFlowerProjectIsPackedOnlyForASettingThatIsNotGiven(t *testing.T) {
+	r := project(t, `context.run_config["passes"]`, flowerProject, "[tool.flwr.app.config]\npasses = 2\nnum-server-rounds = 3\n")
+	r.Command = []string{"python3", "-m", "consilium.flower", "train:app"}
+	r.Files = []string{"train.py"}
+	expectFiles(t, r, "pyproject.toml train.py")
+
+	r.Settings = []string{"passes=1"}
+	expectFiles(t, r, "train.py")
+}

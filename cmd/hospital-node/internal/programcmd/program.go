@@ -37,7 +37,6 @@ type CheckFlags struct {
 	folder     string
 	dictionary string
 	Out        string
-	Settings   []string
 	Frozen     FrozenFlag
 	estimate   estimateFlags
 	Seed       uint64 // of the untrained model
