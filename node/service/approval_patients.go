@@ -28,6 +28,8 @@ func describePatients(j *job.Job) string {
 		return "none. This hospital only helps the others to compute."
 	case j.Rows == 0 && j.Work != nil:
 		return "invented patients"
+	case j.Study.ExternalReads().IsFolder():
+		return "all whose data are in your folder. Your table is not used."
 	case j.Rows == 0 && j.Study.Variables() == nil:
 		return "not used: the program finds its data by itself, where this hospital lets it"
 	case j.Used == 0 && j.Patients == nil && j.Work == nil:

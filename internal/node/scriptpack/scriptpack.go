@@ -99,7 +99,24 @@ func (r Request) Pack(ctx context.Context) (p *Pack, err error) {
 			files = append(files, word)
 		}
 	}
-	return p, p.AddFiles(r.Dir, distinct(slices.Concat(s.modules, r.withoutData(p, files))))
+	err = p.AddFiles(r.Dir, distinct(slices.Concat(s.modules, r.withoutData(p, files))))
+	p.hideHeaders()
+	return p, err
+}
+
+// hideHeaders renames the empty columns that the program does not name. The pack would otherwise tell all members what else the author's
+// hospital records, or refuses to share.
+func (p *Pack) hideHeaders() {
+	named := strings.Join(p.Run, " ")
+	for _, f := range p.Files {
+		named += f.Text
+	}
+
+	for i, c := range p.Reads.Columns {
+		if c.Variable == "" && c.Serial == "" && !strings.Contains(strings.ToLower(named), strings.ToLower(strings.TrimSpace(c.Header))) {
+			p.Reads.Columns[i].Header = fmt.Sprint("withheld_", i+1)
+		}
+	}
 }
 
 // distinct drops the names that another one covers.

@@ -117,3 +117,10 @@ func TestAFlowerProjectIsPackedOnlyForASettingThatIsNotGiven(t *testing.T) {
 	r.Settings = []string{"passes=1"}
 	expectFiles(t, r, "train.py")
 }
+
+func TestAPackNamesNoWithheldColumnThatItsSourceLacks(t *testing.T) {
+	r := project(t, withLoop+`read("own.csv").drop("ward")`, "own.csv", "age,ward,hiv\n50,a,1\n60,b,0\n")
+	if c := expectFiles(t, r, "train.py").Reads.Columns; c[1].Header != "ward" || c[2].Header != "withheld_3" {
+		t.Errorf("the columns are %+v, want ward and withheld_3", c)
+	}
+}
