@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
@@ -53,12 +54,13 @@ func CheckFolder(folder, home string, command []string) error {
 }
 
 // Locate returns the part of a rehearsal's folder that belongs at a path. That folder may be laid out like the author's project, as
-// ward/data is for ../data, or have the data at its top.
+// ward/data is for ../data, or like a part of it, as ward/train is for data/train, or have the data at its top.
 func Locate(folder, at string) string {
 	folder, _ = filepath.Abs(folder) // without a working directory, reading it fails
-	_, rest := splitPath(at)
-	if inner := filepath.Join(folder, rest); IsDir(inner) {
-		return inner
+	for _, rest := splitPath(at); rest != ""; _, rest, _ = strings.Cut(rest, "/") {
+		if inner := filepath.Join(folder, rest); IsDir(inner) {
+			return inner
+		}
 	}
 	return folder
 }

@@ -103,3 +103,12 @@ func TestAFolderCannotReachTheHome(t *testing.T) {
 		}
 	}
 }
+
+func TestARehearsalFindsThePathInAHospitalsFolder(t *testing.T) {
+	ward := folderWith(t, "data/train/a", "")
+	for _, c := range [][3]string{{".", "../data", "data"}, {"data", "data", "data"}, {"data", "data/train", "data/train"}, {".", ".", "."}} {
+		if got, want := Locate(filepath.Join(ward, c[0]), c[1]), filepath.Join(ward, c[2]); got != want {
+			t.Errorf("of the folder %s, %s belongs at %s, want %s", c[0], got, c[1], want)
+		}
+	}
+}

@@ -152,7 +152,8 @@ func (r Request) findData(ctx context.Context, s *source, p *Pack) error {
 	switch {
 	case r.ReadsFolders():
 		p.Reads.Path = reads.FolderPath(r.Tables[0], at)
-		p.Notes = append(p.Notes, fmt.Sprintf("The program finds its hospital's folder at %s/.", p.Reads.Path))
+		p.Notes = append(p.Notes, fmt.Sprintf("The program finds its hospital's folder, such as %s, at %s/.",
+			reads.Locate(r.Tables[0], p.Reads.Path), p.Reads.Path))
 		return nil
 	case own == nil || reads.IsDir(file):
 		return errNoData

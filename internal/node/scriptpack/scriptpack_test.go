@@ -28,7 +28,7 @@ func project(t *testing.T, script string, files ...string) Request {
 
 	d, err := table.ParseDictionary([]byte("[variable]\nage = { range = [0, 120] }"))
 	require.NoError(t, err)
-	return Request{Dir: dir, Command: []string{"python3", "train.py"}, Tables: []string{filepath.Join(dir, "../data/all.csv")}, Dictionary: d}
+	return Request{Dir: dir, Command: []string{"interpreter", "train.py"}, Tables: []string{filepath.Join(dir, "../data/all.csv")}, Dictionary: d}
 }
 
 func expectFiles(t *testing.T, r Request, want string) *Pack {
@@ -110,7 +110,7 @@ func TestATestnetLeavesItsTableOutOfAFolder(t *testing.T) {
 
 func TestAFlowerProjectIsPackedOnlyForASettingThatIsNotGiven(t *testing.T) {
 	r := project(t, `context.run_config["passes"]`, flowerProject, "[tool.flwr.app.config]\npasses = 2\nnum-server-rounds = 3\n")
-	r.Command = []string{"python3", "-m", "consilium.flower", "train:app"}
+	r.Command = []string{"interpreter", "-m", "consilium.flower", "train:app"}
 	r.Files = []string{"train.py"}
 	expectFiles(t, r, "pyproject.toml train.py")
 
