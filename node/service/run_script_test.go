@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/node/lastrun"
+	"consilium/internal/node/modeluse"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -55,6 +56,10 @@ func TestAScriptRunsToItsEndWhereAHospitalBeganAndNeverWithdrew(t *testing.T) {
 		return readResult(t, filepath.Join(dirs[i], lastrun.FilesFolder), "model.bin")
 	}
 	want := savedAt(0)
+	if text := modeluse.ScriptFiles(f.Homes[0], filepath.Join(f.Homes[0], "results", "images")); !strings.Contains(text, dirs[0]) {
+		t.Errorf("the results say %q, want the paths in %s", text, dirs[0])
+	}
+
 	f.start(3)
 	if got := savedAt(3); got != want {
 		t.Errorf("the returning hospital has saved %x, want %x", got, want)

@@ -3,7 +3,9 @@ package modeluse
 
 import (
 	"fmt"
+	"path/filepath"
 
+	"consilium/internal/node/lastrun"
 	"consilium/node/results"
 )
 
@@ -16,4 +18,13 @@ func InPython(folder string) string {
 	}
 	return fmt.Sprintf("The model was trained on a Dataset, so use it in Python, with clients/python of consilium's source in PYTHONPATH:\n"+
 		"  consilium.load(model, %q)", folder)
+}
+
+// ScriptFiles says where a home has what a script wrote and printed after the training with these results, or returns "".
+func ScriptFiles(home, folder string) string {
+	m, err := results.ReadTrained(folder)
+	if err != nil || m.Folder == "" {
+		return ""
+	}
+	return lastrun.Describe(filepath.Join(home, "studies", filepath.Base(m.Folder)))
 }

@@ -20,11 +20,9 @@ import (
 	"consilium/internal/model/localfit"
 	"consilium/internal/model/outofrange"
 	"consilium/internal/node/catalogue"
-	"consilium/internal/node/lastrun"
 	"consilium/internal/node/modeluse"
 	"consilium/model/analysis"
 	"consilium/model/table"
-	"consilium/node"
 	"consilium/node/proposal"
 	"consilium/node/results"
 	"consilium/node/service"
@@ -129,9 +127,6 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 
 	if r.Training != nil {
 		a.Printf("\nThe model and the curves are in results/%s of the home.\n", folder)
-		if m, err := catalogue.New(f.Home).Find(study.Hash, catalogue.Folder); err == nil && m.Entry != nil && !a.Remote {
-			a.Printf("%s", lastrun.Describe(node.StudyDir(f.Home, m.Study.Hash)))
-		}
 		if len(answers) > 0 && !a.Verbose && !a.Remote {
 			a.Printf("Its index.html and --verbose add notes on the method.\n")
 		}
@@ -165,6 +160,7 @@ func withLocalFit(text string, answers []printedAnswer, findings []string) strin
 
 // adviseOnModel says how to use the model in a folder of results, if it has one.
 func adviseOnModel(a *cli.App, home, folder, hash string) {
+	a.Printf("%s", modeluse.ScriptFiles(home, folder))
 	if advice := modeluse.InPython(folder); advice != "" {
 		a.Printf("%s\n", advice)
 	} else if hasModel(folder) {
