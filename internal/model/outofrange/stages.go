@@ -2,6 +2,7 @@ package outofrange
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 
@@ -17,6 +18,7 @@ func DescribeLostFlags(t *table.Table, questions []string) (sentences []string) 
 	subtracted, _ := call.Subtracted()
 	ordered := call.Lists()[nnetcall.Ordered]
 
+	stagesOf := map[string][]string{} // by their flags
 	for _, stage := range t.Dictionary.Entries(nil) {
 		if ordered[stage.Name] == nil || slices.Contains(subtracted, stage.Name) {
 			continue
@@ -29,9 +31,16 @@ func DescribeLostFlags(t *table.Table, questions []string) (sentences []string) 
 			}
 		}
 		if flags != nil {
-			sentences = append(sentences, fmt.Sprintf("%s has no usable value for most of your patients. Your table has %s, which the study "+
-				"leaves out. If that says part of the same, the model learns neither from your patients.", label(stage), words.And(flags)))
+			lost := words.And(flags)
+			stagesOf[lost] = append(stagesOf[lost], label(stage))
 		}
+	}
+
+	for _, flags := range slices.Sorted(maps.Keys(stagesOf)) {
+		stages := stagesOf[flags]
+		sentences = append(sentences, fmt.Sprintf("%s %s no usable value for most of your patients. Your table has %s, which the study "+
+			"leaves out. If that says part of the same, the model learns neither from your patients.",
+			words.And(stages), words.Plural(len(stages), "has", "have"), flags))
 	}
 	return sentences
 }
