@@ -24,8 +24,8 @@ type sumIndex struct {
 
 // indexedSum has what distinguishes a sum within its series.
 type indexedSum struct {
-	at      nameHash
-	time    int64 // Unix seconds
+	at      shortHash // of all its models
+	time    int64     // Unix seconds
 	round   uint64
 	series  int32
 	isFirst bool
@@ -37,7 +37,12 @@ type modelLink struct {
 	previous int32 // number of a link; 0 ends the list
 }
 
-type nameHash [16]byte
+type (
+	nameHash  [16]byte // distinguishes all models of a home
+	shortHash [8]byte  // distinguishes the few sums that share a model
+)
+
+func (h nameHash) short() shortHash { return shortHash(h[:]) }
 
 func hashName(name string) nameHash {
 	hash := sha256.Sum256([]byte(name))
@@ -59,7 +64,7 @@ func (x *sumIndex) add(sum store.Sum) {
 	}
 
 	x.sums = append(x.sums, indexedSum{
-		at:      hashName(sum.At),
+		at:      hashName(sum.At).short(),
 		time:    sum.Time.Unix(),
 		round:   sum.Round,
 		series:  int32(len(x.series) - 1),
@@ -85,7 +90,7 @@ func (x *sumIndex) at(models string) (found []*store.Sum) {
 
 // has reports whether any study has had a sum at exactly the same models, over the same table and set.
 func (x *sumIndex) has(sum store.Sum) bool {
-	at := hashName(sum.At)
+	at := hashName(sum.At).short()
 	return slices.ContainsFunc(x.positions(sum.At), func(i int32) bool {
 		earlier := x.series[x.sums[i].series]
 		earlier.Study = sum.Study

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/record"
 )
@@ -100,7 +101,7 @@ func foldEvents(all []record.Event) (folded []record.Event) {
 }
 
 func TestOutlinesOfRandomRecordsAgreeWithFullReadings(t *testing.T) {
-	for seed := range uint64(100) {
+	for seed := range long.Seeds(t, 60, 1000) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		home := newHome(t)
 		compare := func(stage string) {
