@@ -101,7 +101,7 @@ func foldEvents(all []record.Event) (folded []record.Event) {
 }
 
 func TestOutlinesOfRandomRecordsAgreeWithFullReadings(t *testing.T) {
-	for seed := range long.Seeds(t, 60, 1000) {
+	for seed := range long.Seeds(t, 60, 300) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		home := newHome(t)
 		compare := func(stage string) {

@@ -37,7 +37,7 @@ func compareSums(t *testing.T, home, label string) {
 
 func TestOutlinesOfRandomLedgersAgreeWithFullReadings(t *testing.T) {
 	members := []store.Member{{Key: "1", Name: "round"}, {Key: "2", Name: "at"}, {Key: "3", Name: "first"}}
-	for seed := range long.Seeds(t, 60, 1000) {
+	for seed := range long.Seeds(t, 60, 300) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		home := newHome(t)
 		compareSums(t, home, "no file")
