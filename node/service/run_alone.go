@@ -44,6 +44,8 @@ func (s *Service) scheduleAlone(ctx context.Context) {
 			}
 			if keys := programKeys(p.Spec); !keys.IsDefined("alone") && !keys.IsDefined("loop") || s.lifeOf(p).IsDeleted() {
 				q.settled[p.ID] = true
+			} else if no, isRejected := s.signer.facts.rejection(p); isRejected && !no.Follows { // a restored home's no came after the end
+				q.settled[p.ID] = lastrun.Cancel(s.hospital.StudyDir(p.Hash)) == nil
 			} else if resultsOf(s.hospital.Home, p) != "" {
 				s.startAlone(ctx, e, p)
 				return

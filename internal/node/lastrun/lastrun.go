@@ -33,6 +33,14 @@ func MarkDone(dir string) error {
 	if !IsDue(dir) {
 		return removeKept(dir)
 	}
+	return Cancel(dir)
+}
+
+// Cancel removes the mark of MarkDue, if there is one.
+func Cancel(dir string) error {
+	if !IsDue(dir) {
+		return nil
+	}
 	if err := os.Remove(filepath.Join(dir, dueFile)); err != nil {
 		return err
 	}

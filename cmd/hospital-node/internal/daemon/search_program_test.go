@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"archive/tar"
 	"bufio"
 	"bytes"
 	"encoding/binary"
@@ -14,6 +15,7 @@ import (
 	"sync"
 	"testing"
 
+	"consilium/internal/node/lastrun"
 	"consilium/internal/test/require"
 	"consilium/node/trainer"
 )
@@ -23,13 +25,18 @@ type program struct {
 	name          string
 	rows, columns int
 	isFit         bool // it stands for consilium.fit, and so can train with [privacy] or a rank
+	isScript      bool // it brings its own loop and a scaler, and has a last run
 }
 
 var programs = []program{
 	{name: "loop", rows: 2, columns: 2},
 	{name: "fit", rows: 4, columns: 4, isFit: true},
 	{name: "large", rows: 64, columns: 130, isFit: true}, // enough values for hybrid rounds, a rank and 8 bits
+	{name: "script", rows: 2, columns: 2, isFit: true, isScript: true},
 }
+
+const scriptFields = `,"loop":{"epochs":2,"batch":100,"optimiser":"nesterov","momentum":0.5,"groups":[{"tensors":["w"],"rates":[1,0.5]}]},` +
+	`"scalers":[{"rows":40,"digest":"x","columns":[{"count":40,"mean":60,"variance":9,"uncommon":30}]}]`
 
 // servePrograms plays the sandbox of docs/reference/programs.md until the test ends, and returns the setting `program` for it. It must be called
 // outside virtual time: the clock would stand still for as long as a goroutine of the bubble waited for a connection or a child process.
@@ -63,6 +70,7 @@ type request struct {
 	Number  int
 	Round   int
 	Train   bool
+	Result  bool
 	Private *struct {
 		Sample []int
 		Clip   float64
@@ -97,9 +105,21 @@ func serveProgram(conn net.Conn) {
 		}
 		p.announce(conn)
 		for r, ok := readRequest(in); ok; r, ok = readRequest(in) {
+			if r.Result {
+				endScript(conn)
+				return
+			}
 			p.update(conn, r, start.Number)
 		}
 	}
+}
+
+// endScript answers as a sandbox does whose script has printed and written nothing.
+func endScript(out io.Writer) {
+	reply(out, `"type":"files"`, nil)
+	archive := tar.NewWriter(out)
+	_ = archive.WriteHeader(&tar.Header{Name: lastrun.OutputFile}) // the node may have been killed
+	_ = archive.Close()
 }
 
 func (p program) untrained() []byte { return make([]byte, 4*p.rows*p.columns) }
@@ -108,6 +128,9 @@ func (p program) announce(out io.Writer) {
 	fields := fmt.Sprintf(`"type":"model","metrics":["loss"],"tensors":[{"name":"w","dtype":"F32","shape":[%d,%d]}]`, p.rows, p.columns)
 	if p.isFit {
 		fields += `,"method":"fit","per_patient":"yes","library":"0.6.0","matrices":["w"]`
+	}
+	if p.isScript {
+		fields += scriptFields
 	}
 	reply(out, fields, p.untrained())
 }
