@@ -40,11 +40,20 @@ func (t *Table) Implausible(names []string) (notes []Finding) {
 				Variable:    v.Name,
 				Message:     message,
 				Implausible: true,
-				Hint:        fmt.Sprintf("if %s means \"not measured\", add missing = [%[1]s] to this variable in the dictionary", text),
+				Hint:        t.adviseOnHeap(v.Name, text),
 			})
 		}
 	}
 	return notes
+}
+
+// adviseOnHeap says how to declare a heaped value missing.
+func (t *Table) adviseOnHeap(variable, text string) string {
+	if slices.Contains(t.converted, variable) {
+		return fmt.Sprintf(`if %s was converted from a code for "not measured", such as 999, write recode.%s = { 999 = "" } in table.toml`,
+			text, tomlKey(variable))
+	}
+	return fmt.Sprintf("if %s means \"not measured\", add missing = [%[1]s] to this variable in the dictionary", text)
 }
 
 // withoutClipped returns a variable's values with a gap for each that was clipped, since these form a heap which the export lacks.

@@ -59,3 +59,22 @@ func TestIdentifierIsNeverImplausible(t *testing.T) {
 		t.Errorf("notes %+v", notes)
 	}
 }
+
+func TestTheAdviceOnAConvertedCodeRemovesIt(t *testing.T) {
+	const (
+		dictionary = "[variable]\ncreatinine = { range = [0, 20], step = 0.01 }\n"
+		mapping    = "column.creatinine = \"umol / 88.4\"\n"
+		advice     = `recode.creatinine = { 999 = "" }`
+	)
+	export := "umol\n" + strings.Repeat("60\n70\n80\n90\n100\n999\n", 6)
+
+	rows, _ := readText(t, dictionary, mapping, export)
+	if notes := rows.Implausible(nil); len(notes) != 1 || !strings.Contains(notes[0].Hint, advice) {
+		t.Errorf("notes %+v, want the advice %s", notes, advice)
+	}
+
+	rows, _ = readText(t, dictionary, mapping+advice, export)
+	if notes := rows.Implausible(nil); notes != nil {
+		t.Errorf("notes %+v after the advice was followed", notes)
+	}
+}
