@@ -55,7 +55,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	cfg.Progress = func(p rounds.Progress) {
 		o.Rounds = int(p.Round)
 		if isProgram && program.Loop != nil { // its rounds may follow from the count
-			last = uint64(program.LastRound())
+			last = uint64(program.LastRoundFor(program.Counted()))
 		}
 		r.stopUnlessRecorded(r.recording.Observe(p))
 		// Only the report that completes the study has absences. For all others this is nil, and Save stores nothing.

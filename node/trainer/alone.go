@@ -90,7 +90,7 @@ func (t *Trainer) trainByItself(preprocessing []byte) (map[string]float64, error
 
 	for step, _, _ := t.Next(encoded); step != ""; step, _, _ = t.Next(encoded) {
 		if round := t.TrainingRound(encoded); round > 0 {
-			progress.Report(t.ctx, "rounds at "+words.Name(t.cfg.Hospital)+" alone", round, t.RoundsFor(int(t.counted.Load())))
+			progress.Report(t.ctx, "rounds at "+words.Name(t.cfg.Hospital)+" alone", round, t.RoundsFor(t.Counted()))
 		}
 		update, err := t.Update(encoded)
 		if err = errors.Join(err, context.Cause(t.ctx)); err != nil {
