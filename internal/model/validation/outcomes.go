@@ -170,7 +170,7 @@ func (f file) findOtherValues(name, level string) (others []string, err error) {
 	for _, text := range slices.Concat([]string{level, "?"}, reading.FixedMissing, f.mapping.Missing, f.model.Dictionary.Missing) {
 		seen[canonical(text)] = true
 	}
-	for _, text := range t.Files[name] {
+	for _, text := range slices.Concat(t.Files[name], slices.Sorted(maps.Keys(recode))) { // a recoded gap is not among the texts
 		if meaning, isRecoded := recode[text]; isRecoded {
 			text = fmt.Sprint(meaning)
 		}

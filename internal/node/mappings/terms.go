@@ -3,7 +3,9 @@ package mappings
 import (
 	"bytes"
 	"fmt"
+	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -36,6 +38,13 @@ func (s signs) showDictionary() bool { return s.ofDictionary != nil && !s.ofExpo
 
 // chooseTerms decides whether an inherited mapping applies to new patients who have all the columns that it reads.
 func (l Last) chooseTerms(e Export, c Choice, imported *table.Lines) (Choice, error) {
+	lines := linesOf(e.Rows, *c.Mapping)
+	if added := e.findAdded(c.Mapping, imported.Names, lines.Names); added != nil {
+		maps.DeleteFunc(c.Mapping.Column, func(name, _ string) bool { return slices.Contains(added, name) })
+		c.Warning = fmt.Sprintf("%s has %s, which the last import lacked, and which the model takes unconverted", c.Mapping.Source(),
+			words.And(added))
+	}
+
 	used := onlyFor(c.Mapping, e.Needed)
 	if e.hasOtherMark(*c.Mapping, used.Decimal) {
 		c.Mapping.Decimal = ""
@@ -54,7 +63,33 @@ func (l Last) chooseTerms(e Export, c Choice, imported *table.Lines) (Choice, er
 	case s.ofExport && s.ofDictionary == nil:
 		return c, nil
 	}
+
+	// A mapping that states no decimal mark reads both, so this may still be an export.
+	if c.Warning == "" && len(used.Column) > 0 && hasCell(imported, decimalComma) && hasCell(lines, decimalPoint) &&
+		!hasCell(lines, decimalComma) {
+		c.Warning = fmt.Sprintf("%s has decimal points, unlike the last import, but is converted by %s; if it is in the dictionary's units, "+
+			"give it on standard input", c.Mapping.Source(), describe(l.Name))
+	}
 	return c, l.checkRanges(e, c, *c.Mapping, unconverted, "without")
+}
+
+var (
+	decimalComma = regexp.MustCompile(`^-?\d+,\d{1,2}$`) // three digits may be thousands
+	decimalPoint = regexp.MustCompile(`^-?\d+\.\d+$`)
+)
+
+func hasCell(lines *table.Lines, pattern *regexp.Regexp) bool {
+	return slices.ContainsFunc(lines.Rows, func(row table.Line) bool { return slices.ContainsFunc(row.Cells, pattern.Match) })
+}
+
+// findAdded returns the variables that a mapping declares absent, as they were from the export, and that the new patients have by name.
+func (e Export) findAdded(m *table.Mapping, before, now []string) (added []string) {
+	for _, name := range e.Needed {
+		if text, isMapped := m.Column[name]; isMapped && text == "" && spellings(name, before) == nil && slices.Contains(now, name) {
+			added = words.Add(added, name)
+		}
+	}
+	return added
 }
 
 // takeAsItIs replaces an inherited mapping by one that converts nothing.
@@ -88,7 +123,7 @@ func (l Last) checkRanges(e Export, inherited Choice, chosen, other table.Mappin
 // findSigns compares the new patients, as unconverted reads them, with the export that m has imported.
 func (e Export) findSigns(m *table.Mapping, unconverted table.Mapping, imported *table.Lines) (s signs) {
 	lines := linesOf(e.Rows, unconverted)
-	_, report := e.read(unconverted)
+	read, report := e.read(unconverted)
 	var own []string
 	for _, name := range e.Needed {
 		own = append(own, report.ColumnsOf(name)...)
@@ -108,7 +143,10 @@ func (e Export) findSigns(m *table.Mapping, unconverted table.Mapping, imported 
 
 		header := columns[0]
 		at := slices.IndexFunc(imported.Names, func(former string) bool { return fold(former) == fold(header) })
-		if at < 0 && (sources != nil || m.Columns != nil) && !slices.Contains(sources, header) {
+
+		// An export's Weight may also have become weight by itself, so that is no sign where most values contradict it.
+		isRespelled := header == name && !slices.Contains(imported.Names, name) && 2*na.Count(read.Columns[name], na.IsOutOfRange) < read.Rows
+		if (at < 0 || isRespelled) && (sources != nil || m.Columns != nil) && !slices.Contains(sources, header) {
 			s.ofDictionary = words.Add(s.ofDictionary, "names")
 		}
 		if v := e.Dictionary.Find(name); v != nil && (isMapped || m.Recode[name] != nil) {
@@ -132,8 +170,16 @@ func (s *signs) compareTexts(v *table.Variable, recoding map[string]any, isCompu
 		s.ofExport = s.ofExport || now[from] && !isLevel && from != to
 	}
 
+	spells := func(texts map[string]bool, level string) bool { // in any letter case, as for the reader
+		for text := range texts {
+			if strings.EqualFold(text, level) && recoding[text] == nil {
+				return true
+			}
+		}
+		return false
+	}
 	for _, level := range slices.Concat(v.Levels, v.Codes) {
-		if now[level] && !before[level] && recoding[level] == nil && (isMade[level] || isComputed) {
+		if spells(now, level) && !spells(before, level) && (isMade[level] || isComputed) {
 			s.ofDictionary = words.Add(s.ofDictionary, "levels")
 		}
 	}

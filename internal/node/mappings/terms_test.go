@@ -37,6 +37,13 @@ func TestNewPatientsAreReadInTheTermsThatTheyShow(t *testing.T) {
 		"levels, but old names":  {renamed, german + "50;160;w", german + "60;100;male", "50"},
 		"levels of both":         {recoded, own + "50;160;w", own + "60;100;male\n61;100;w", "50"},
 		"the export's own level": {recoded, own + "50;160;w\n51;170;male", own + "60;100;male", "50"},
+		"levels in capitals":     {recoded, own + "50;160;w", own + "60;100;Male", "100"},
+		"the export's capitals":  {recoded, own + "50;160;w\n51;170;Male", own + "60;100;male", "50"},
+		"a name in lower case":   {"column.weight = 'Weight / 2'", "age;Weight;sex\n50;160;male", own + "60;100;male", "100"},
+		"lower case, too heavy":  {"column.weight = 'Weight / 2'", "age;Weight;sex\n50;160;male", own + "60;170;male", "no longer be"},
+		"an added column":        {"column.weight = ''", "age;sex\n50;male", own + "60;100;male", "100"},
+		"a barred column":        {"column.weight = ''", own + "50;160;male", own + "60;100;male", "NaN"},
+		"an unstated mark":       {halved, own + "50;160,5;male", own + "60;100.5;male", "50.25"},
 		"a point":                {comma, own + "50;80,5;male", own + "60;100.5;male", "100.5"},
 		"a point, converted":     {comma + halved, own + "50;160,5;male", own + "60;100.5;male", "100.5"},
 		"a point, but old names": {comma + renamed, german + "50;160,5;w", german + "60;100.5;w", "50.25"},
@@ -61,6 +68,10 @@ func TestNewPatientsAreReadInTheTermsThatTheyShow(t *testing.T) {
 				t.Errorf("%s: %v, want %s", name, err, c.want)
 			}
 			continue
+		}
+
+		if strings.Contains(choice.Warning, "has decimal points") != (name == "an unstated mark") {
+			t.Errorf("%s: got the warning %q", name, choice.Warning)
 		}
 
 		read, _ := e.read(*choice.Mapping)

@@ -157,3 +157,14 @@ func TestPredictFindsAnOutcomeWhoseHeaderHasAUnit(t *testing.T) {
 func TestNewPatientsNeedNoColumnThatIdentifiesThem(t *testing.T) {
 	expectThroughMapping(t, modelOfOutcome("ill", "probability", "yes"), "x\n3\n4\n", "file = 'new.csv'\npatient = 'MRD No.'", "2 of 2 patients")
 }
+
+func TestPredictScoresAnOutcomeWhoseGapsAreRecoded(t *testing.T) {
+	for _, c := range []struct{ event, none, recode string }{
+		{"yes", "", `"" = "no"`},
+		{"x", "NA", `x = "yes", NA = "no"`},
+		{"", "no", `"" = "yes"`},
+	} {
+		expectThroughMapping(t, modelOfOutcome("y", "probability", "yes"), rowsWithOutcomes(c.event, c.none),
+			"file = 'new.csv'\nrecode.y = { "+c.recode+" }", "AUC 0.7")
+	}
+}
