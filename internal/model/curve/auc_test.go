@@ -22,3 +22,25 @@ func TestATerminalShowsOneIntervalOfAnAUC(t *testing.T) {
 		}
 	}
 }
+
+func TestMissingCutoffsAreBlamedOnTheDisclosureRules(t *testing.T) {
+	const reason = ". The disclosure rules need more test examples of each outcome on both sides of a threshold."
+	for _, c := range []struct {
+		metric string
+		groups int
+		want   string
+	}{
+		{"auc", 1, "There is no table of sensitivity and specificity" + reason},
+		{"auc_2", 3, "There is no table of sensitivity and specificity for outcome 2" + reason},
+		{"auc", 3, ""},
+	} {
+		r := stoppedReport()
+		r.AUC = []AUC{{Metric: c.metric, Estimate: 0.88}}
+		r.ScoreGroups = c.groups
+
+		text := strings.Join(strings.Fields(r.Text()), " ")
+		if !strings.Contains(text, c.want) || c.want == "" && strings.Contains(text, reason) {
+			t.Errorf("%+v: got %s", c, text)
+		}
+	}
+}

@@ -61,6 +61,23 @@ func DescribeLevelFlaws(earlier nnetcall.Call, currentText string) string {
 	return strings.Join(flaws, ", and ")
 }
 
+// DescribeMergedStages returns a remark on each ordered input of a call whose stages only other inputs tell apart.
+func DescribeMergedStages(text string) (remarks []string) {
+	call, _ := nnetcall.Read(text)
+	lists := call.Lists()
+	for _, input := range slices.Sorted(maps.Keys(lists[nnetcall.MergedBy])) {
+		stages := slices.DeleteFunc(slices.Clone(lists[nnetcall.Ordered][input]), func(level string) bool {
+			return !slices.Contains(lists[nnetcall.Merged][input], level)
+		})
+		if by := lists[nnetcall.MergedBy][input]; len(stages) > 1 {
+			remarks = append(remarks, fmt.Sprintf("The model tells %s = %s apart only by %s, as this table allows. If that is a local habit, "+
+				"the model is wrong for other hospitals; --without %s keeps the levels apart.",
+				input, words.And(stages), words.And(by), words.Shell(strings.Join(by, ","))))
+		}
+	}
+	return remarks
+}
+
 // HasUnlistedStage reports whether an ordered input has an unknown text in the tables at hand. A draft lists no text of fewer than five
 // patients, and the highest stage is often that rare.
 func (m *Model) HasUnlistedStage(input string) bool {

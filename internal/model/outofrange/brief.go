@@ -38,10 +38,18 @@ func Brief(lines []string) []string {
 var centreName = regexp.MustCompile(`^(study|trial)?(site|region|country|cohort|cent(re|er)|hosp(ital)?|clinic|facility|institution|` +
 	`prov(ider)?|ward|klinik|zentrum|standort)(id|no|nr|num|number|code|name)?$`)
 
-// namesOnlyCentres reports whether a name can mean nothing else. A site or a region may be a tumour's, and a country that of birth.
-func namesOnlyCentres(name string) bool {
-	plain := table.PlainName(name, "")
-	return centreName.MatchString(plain) && !slices.Contains([]string{"site", "region", "country", "cohort"}, plain)
+// namesOnlyCentres reports whether a variable can mean nothing else, given whether most of its values are replaced.
+func namesOnlyCentres(v *table.Variable, isMostlyReplaced bool) bool {
+	plain := table.PlainName(v.Name, "")
+	switch plain {
+	case "site", "region", "country", "cohort": // of a tumour, or of birth
+		return false
+	case "ward", "facility", "provider": // words may be its kinds, which all hospitals share
+		return v.Levels == nil
+	case "hosp", "hospital", "clinic", "klinik": // it may count stays, or say whether there was one
+		return isMostlyReplaced && len(v.Levels) != 2
+	}
+	return centreName.MatchString(plain)
 }
 
 // IsOwnCentre reports whether a draft has left out a column because all its rows name the drafting hospital.

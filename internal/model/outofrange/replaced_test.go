@@ -67,7 +67,9 @@ func TestEachColumnIsNamedOnceWithItsCause(t *testing.T) {
 			inSummary: "site is not a listed level in 20 rows"},
 		"a private draft": {column: "x", variable: category, further: strings.Repeat("b ", 20), isPrivate: true, want: RareLevels},
 		"a ward's number": {column: "ward", variable: number, further: strings.Repeat("161 ", 6), isMinor: true, want: ownCentre},
-		"its own wards":   {column: "ward", variable: category, further: strings.Repeat("b ", 20), isMinor: true, want: ownCentre},
+		"kinds of ward":   {column: "ward", variable: category, further: strings.Repeat("b ", 20), want: adviceOnColumns},
+		"hospital stays":  {column: "hospital", variable: number, further: strings.Repeat("161 ", 6), want: adviceOnHeaps},
+		"its own wards":   {column: "ward_id", variable: category, further: strings.Repeat("b ", 20), isMinor: true, want: ownCentre},
 	} {
 		d, err := table.ParseDictionary([]byte("[variable]\n" + c.column + " = " + c.variable))
 		require.NoError(t, err)

@@ -99,7 +99,7 @@ func describeDoubt(t *table.Table, v table.Entry) (doubt, advice string) {
 	code := fmt.Sprintf("%s %s. %s.", label(v), heap.Message, words.Capital(heap.Hint))
 
 	switch levels := t.Dictionary.Find(v.Name).Levels; {
-	case (suspects != nil || heap.Rows > 0) && namesOnlyCentres(v.Name):
+	case (suspects != nil || heap.Rows > 0) && namesOnlyCentres(t.Dictionary.Find(v.Name), 2*replaced > t.CountPatients(nil)):
 		return many, ownCentre
 	case heap.Rows > 0 && (suspects == nil || 2*heap.Rows > replaced):
 		return code, adviceOnHeaps

@@ -11,7 +11,7 @@ import (
 	"consilium/model/table"
 )
 
-// DescribeLostFlags warns a hospital that records a flag which a network subtracts, but mostly lacks one of its ordered inputs. --outcome
+// DescribeLostFlags warns a hospital that records a flag which a network subtracts, but often lacks one of its ordered inputs. --outcome
 // leaves out a flag that a stage determines, and the call does not say which flag has yielded to which input.
 func DescribeLostFlags(t *table.Table, questions []string) (sentences []string) {
 	call, _ := nnetcall.Only(questions)
@@ -26,8 +26,18 @@ func DescribeLostFlags(t *table.Table, questions []string) (sentences []string) 
 
 		var flags []string
 		for _, name := range subtracted {
-			if v := t.Dictionary.Find(name); v != nil && len(v.Levels) == 2 && mayStandIn(t, name, stage.Name) {
-				flags = append(flags, label(t.Dictionary.Entries([]string{name})[0]))
+			if !isFlag(t, name) {
+				continue
+			}
+
+			flag := label(t.Dictionary.Entries([]string{name})[0])
+			c := crossTabulate(t, name, stage.Name)
+			if other := 1 - c.typical; c.mayStandIn() {
+				flags = append(flags, flag)
+			} else if c.unstaged[other] >= minNotable && c.isDetermined() {
+				sentences = append(sentences, fmt.Sprintf("%s is missing in %s with %s = %s, which the study leaves out. They get the commonest "+
+					"answer, which can make the model wrong. Ask your data team to fill these gaps.",
+					label(stage), words.Count(c.unstaged[other], "row"), flag, t.Dictionary.Find(name).Levels[other]))
 			}
 		}
 		if flags != nil {
@@ -45,27 +55,73 @@ func DescribeLostFlags(t *table.Table, questions []string) (sentences []string) 
 	return sentences
 }
 
-// mayStandIn reports whether most of the rows with a value of a flag have none of a stage, and the others do not show that the two are
-// unrelated: their stage gives at least nine in ten of them their flag.
-func mayStandIn(t *table.Table, flag, stage string) bool {
-	lacking := 0
+// DescribeMergedStages warns a hospital in whose table a flag does not tell apart the stages that a network has merged for its sake. The
+// proposer's table alone decides on that, and may only show a local habit.
+func DescribeMergedStages(t *table.Table, questions []string) (sentences []string) {
+	call, _ := nnetcall.Only(questions)
+	lists := call.Lists()
+	for _, stage := range t.Dictionary.Entries(nil) {
+		by := lists[nnetcall.MergedBy][stage.Name]
+		if lists[nnetcall.Ordered][stage.Name] == nil || len(by) != 1 || !isFlag(t, by[0]) {
+			continue
+		}
+
+		if c := crossTabulate(t, by[0], stage.Name); c.exceptions >= minNotable && !c.isDetermined() {
+			sentences = append(sentences, fmt.Sprintf("%s: the model tells %s apart only by %s, which does not follow it in your table. That "+
+				"can make the model wrong, so ask the proposer to leave out %[3]s.",
+				label(stage), words.And(lists[nnetcall.Merged][stage.Name]), label(t.Dictionary.Entries(by)[0])))
+		}
+	}
+	return sentences
+}
+
+// minNotable is the number of rows from which a flag's departure from its stage deserves a warning.
+const minNotable = 5
+
+func isFlag(t *table.Table, name string) bool {
+	v := t.Dictionary.Find(name)
+	return v != nil && len(v.Levels) == 2
+}
+
+// crossTable counts the rows that have a value of a flag.
+type crossTable struct {
+	staged, unstaged [2]int // by the flag's value
+	exceptions       int    // staged rows with the value that is rarer at their stage
+	typical          int    // the flag's usual value at the commonest stage, which fills the gaps
+}
+
+func crossTabulate(t *table.Table, flag, stage string) (c crossTable) {
 	flagsByStage := map[float64][2]int{}
 	for row, x := range t.Columns[flag] {
 		switch level := t.Columns[stage][row]; {
 		case math.IsNaN(x):
 		case math.IsNaN(level):
-			lacking++
+			c.unstaged[int(x)]++
 		default:
+			c.staged[int(x)]++
 			flags := flagsByStage[level]
 			flags[int(x)]++
 			flagsByStage[level] = flags
 		}
 	}
 
-	var both, exceptions int
+	var most [2]int
 	for _, flags := range flagsByStage {
-		both += flags[0] + flags[1]
-		exceptions += min(flags[0], flags[1])
+		c.exceptions += min(flags[0], flags[1])
+		most = [2]int{max(most[0], flags[0]), max(most[1], flags[1])}
 	}
-	return lacking > both && 10*exceptions <= both
+	if most[1] > most[0] {
+		c.typical = 1
+	}
+	return c
+}
+
+// isDetermined reports whether the stage gives the flag, with few exceptions even beside the flag's rarer value.
+func (c crossTable) isDetermined() bool { return 10*c.exceptions <= min(c.staged[0], c.staged[1]) }
+
+// mayStandIn reports whether most rows have no stage, and the others do not show that the two are unrelated: their stage gives at least
+// nine in ten of them their flag.
+func (c crossTable) mayStandIn() bool {
+	both := c.staged[0] + c.staged[1]
+	return c.unstaged[0]+c.unstaged[1] > both && 10*c.exceptions <= both
 }

@@ -49,3 +49,25 @@ func TestAHospitalWithFurtherCodesIsWarned(t *testing.T) {
 		}
 	}
 }
+
+func TestAHospitalWhoseFlagDepartsFromItsStageIsWarned(t *testing.T) {
+	const (
+		ordered = `, ordered = list("stage" = c("0", "1", "2")))`
+		lost    = "nnet(y ~ . - spread" + ordered
+		merged  = `nnet(y ~ ., merged = list("stage" = c("0", "2")), merged_by = list("stage" = c("spread"))` + ordered
+	)
+	for _, c := range []struct{ call, rows, want string }{
+		{lost, "2,yes\n,yes\n", "Stage is missing in 10 rows with Spread = yes,"},
+		{lost, ",yes\n", "Stage is missing in 10 rows with Spread = yes,"},
+		{lost, "2,yes\n,no\n", ""},
+		{lost, "0,yes\n,yes\n", ""},
+		{merged, "2,yes\n,yes\n", ""},
+		{merged, "2,no\n0,yes\n", "Stage: the model tells 0 and 2 apart only by Spread,"},
+	} {
+		read := readStaged(t, strings.Repeat("0,no\n0,no\n1,no\n"+c.rows, 10))
+		got := strings.Join(append(DescribeLostFlags(read, []string{c.call}), DescribeMergedStages(read, []string{c.call})...), " ")
+		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("%+v: got %q", c, got)
+		}
+	}
+}
