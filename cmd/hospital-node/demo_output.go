@@ -57,11 +57,15 @@ func (o *programOutput) printWhereItIs(d *design) {
 		folder = filepath.Join(folder, "runs", "RUN")
 	}
 
-	if failure := o.failure.Load(); failure != nil {
+	failure := o.failure.Load()
+	if failure != nil {
 		o.app.Warnf("%s", *failure)
 	}
 
 	switch own := filepath.Join(folder, "HOSPITAL"); {
+	case failure != nil && d.out == "":
+	case failure != nil:
+		o.app.Progressf("Each hospital's output is in %s.", filepath.Join(own, lastrun.OutputFile))
 	case o.hasRun.Load() && d.out == "":
 		o.app.Progressf("Each hospital has run the script's lines after consilium.fit: --out DIR keeps their files and their output.")
 	case o.hasRun.Load():

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/model/curve"
+	"consilium/internal/model/loop"
 	"consilium/internal/test/require"
 )
 
@@ -201,6 +202,17 @@ func TestTheConstantRevealsNoHospital(t *testing.T) {
 	s.setHead(headStep, uint64(private.Rounds+1))
 	if !private.evaluates(s) || private.constantRequest(s) != nil {
 		t.Error("a private training asks for an exact figure, or does not evaluate its last model")
+	}
+}
+
+func TestAScriptWithoutTestExamplesIsNotSaidToPredictNaN(t *testing.T) {
+	p := &Plan{Bundle: &Bundle{Loop: &loop.Loop{NoTest: true}}}
+	report := curve.Report{End: curve.Finished}
+	report.Metrics = []string{"loss"}
+
+	flaws, lines := p.judgeResult(state{}, report)
+	if flaws != nil || len(lines) != 1 || !strings.Contains(lines[0], "test=") {
+		t.Errorf("got %v and %q, want no flaw, and advice to pass test=", flaws, lines)
 	}
 }
 

@@ -34,6 +34,10 @@ func (p *Plan) judgeResult(s state, r curve.Report) (flaws []curve.Flaw, unjudge
 		return nil, nil
 	}
 
+	if p.Loop != nil && p.Loop.NoTest && !p.Validate {
+		return nil, []string{curve.NotCompared + " That needs test= in consilium.fit."}
+	}
+
 	j := judge{p, s, r, curve.At(r.Points, r.Chosen)}
 	v := j.compare()
 	flaws = v.flaws

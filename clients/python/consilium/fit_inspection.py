@@ -11,6 +11,9 @@ from . import model_tensors
 from . import model_loss
 from .fit_setup import Setup
 
+_OVERSAMPLED = (f"{fit_lightning.NOTE}it seems that the script oversamples. Each hospital would do so by its own frequencies, which gives "
+                "another model than on pooled data. Give the loss fixed class weights instead.")
+
 
 def describe(setup: Setup) -> dict[str, Any]:
     """The arguments of training.rounds that describe the program, apart from its tensors."""
@@ -66,6 +69,8 @@ def _inspect(setup: Setup) -> dict[str, Any]:
         constant_kind = setup.constant.kind()
         _check_training(setup)
         looks_scaled = not setup.table and fit_checks_scaling.shows_in_examples(learner.learn, learner.test)
+        if setup.loop and not setup.study.get("rows") and fit_checks_scaling.looks_oversampled(learner.learn):
+            faults.append(_OVERSAMPLED)
     return dict(metrics=metrics, scores=scores, classes=classes, constant_kind=constant_kind, outputs=setup.constant.outputs,
                 faults=faults, matrices=model_tensors.matrices(setup.model, learner.kinds), looks_scaled=looks_scaled)
 

@@ -52,7 +52,7 @@ class Reading(unittest.TestCase):
                                   "moved = model[1].bias - before", [{"result": True, "shift": 1}])
         self.assertEqual(packed["loop"], dict(
             epochs=3, batch=16, full_batch=False, drop_last=False, max_grad_norm=0, optimiser="nesterov", momentum=0.9, plateau=None,
-            classes="", groups=[dict(tensors=["1.weight", "1.bias"], l2=0.01, rates=[0.1, 0.1, 0.05])]))
+            no_test=False, classes="", groups=[dict(tensors=["1.weight", "1.bias"], l2=0.01, rates=[0.1, 0.1, 0.05])]))
         self.assertEqual(([t["kind"] for t in packed["tensors"]], packed["faults"]), (["fixed", "fixed", "weight", "weight"], []))
 
         np.testing.assert_allclose(names["moved"].detach(), 1, atol=1e-6)
@@ -63,6 +63,7 @@ class Reading(unittest.TestCase):
     def test_tensors_are_a_full_batch_and_nothing_is_held_out(self):
         (packed, update), names = script("consilium.fit(model, (X, Y), criterion, epochs=2)", [{}])
         self.assertEqual((packed["loop"]["full_batch"], update["examples"], update["tested"]), (True, 60, 0))
+        self.assertTrue(packed["loop"]["no_test"])
         np.testing.assert_allclose(update["values"], gradient(names["model"], names["criterion"](names["model"](X), Y)), atol=1e-6)
 
     def test_each_loader_keeps_its_collate_and_its_size(self):
@@ -86,6 +87,16 @@ class Reading(unittest.TestCase):
     def test_class_weights_are_announced(self):
         call = "consilium.fit(model, loader, nn.CrossEntropyLoss(torch.tensor([1, %.1f])), epochs=1)"
         self.assertEqual(len({script(call % weight)[0][0]["class_weights"] for weight in (2, 2, 3)}), 2)
+
+    def test_oversampling_is_noted_where_the_node_cannot_alter_the_data(self):
+        def is_noted(x, rows):
+            (packed,), _ = script(f"torch.manual_seed(0)\nx, rows = {x}, {rows}\n"
+                                  "consilium.fit(nn.Linear(4, 2), (x[rows], Y[rows]), criterion, epochs=1)")
+            return any("oversamples" in fault for fault in packed["faults"])
+
+        self.assertTrue(is_noted("torch.randn(60, 4)", [*range(60), *range(15)]))
+        self.assertFalse(is_noted("torch.randn(60, 4)", [*range(60), 1]))
+        self.assertFalse(is_noted("torch.randn(60, 4).sign()", [*range(60)]))  # codes repeat by themselves
 
     def test_an_own_split_is_not_taken_for_the_nodes(self):
         call = "consilium.fit(model, (X[20:], Y[20:]), criterion, epochs=2, test=(X[:20], Y[:20]))"

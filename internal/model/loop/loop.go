@@ -19,6 +19,7 @@ type Loop struct {
 	Batch     int  `toml:"batch,omitzero" json:"batch"`            // examples of all hospitals together
 	FullBatch bool `toml:"full_batch,omitempty" json:"full_batch"` // every step takes all examples, whatever Batch says
 	DropLast  bool `toml:"drop_last,omitempty" json:"drop_last"`   // an incomplete batch does not count towards an epoch
+	NoTest    bool `toml:"no_test,omitempty" json:"no_test"`       // the script has passed no test examples
 
 	// Classes is a digest of the numbers that a Dataset such as ImageFolder has given its classes, on which all hospitals must agree.
 	Classes string `toml:"classes,omitempty" json:"classes"`
