@@ -20,7 +20,8 @@ const sampled = 200
 type namelessError struct{ line, columns int }
 
 func (e *namelessError) Error() string {
-	return fmt.Sprintf("line %d holds values where the columns' names are expected: write columns = [\"age\", …] in table.toml, %d names",
+	return fmt.Sprintf("line %d holds values where the columns' names are expected: write columns = [\"age\", …] in table.toml, %d names, "+
+		"and pass that file in place of this one",
 		e.line, e.columns)
 }
 

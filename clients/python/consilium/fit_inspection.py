@@ -13,6 +13,11 @@ from .fit_setup import Setup
 
 _OVERSAMPLED = (f"{fit_lightning.NOTE}it seems that the script oversamples. Each hospital would do so by its own frequencies, which gives "
                 "another model than on pooled data. Give the loss fixed class weights instead.")
+_OTHER_NORM = {
+    "freeze": 'norm="freeze" trains differently from the script\'s own loop, and may need a lower rate. Compare the two on your own data.',
+    "group": 'norm="group" trains another network than the script defines, so what it saves does not load into that class. Write '
+             'nn.GroupNorm in the class, or use consilium.load(model, results, norm="group").',
+}
 
 
 def describe(setup: Setup) -> dict[str, Any]:
@@ -59,6 +64,8 @@ def _inspect(setup: Setup) -> dict[str, Any]:
         _check_model(setup)
         faults += fit_checks_script.find_faults(setup.model, setup.loop)
     faults += fit_checks.find_norm_faults(learner, setup.replaced_norms)
+    if setup.loop and setup.arguments.norm:
+        faults.append(fit_lightning.NOTE + _OTHER_NORM[setup.arguments.norm])
     faults += fit_checks.find_mode_faults(learner)
     faults += fit_lightning.describe_ignored(setup.model, has_measure=setup.arguments.measure is not None,
                                              has_optimiser=bool(setup.loop and setup.loop.optimizer),

@@ -98,6 +98,11 @@ class Reading(unittest.TestCase):
         self.assertFalse(is_noted("torch.randn(60, 4)", [*range(60), 1]))
         self.assertFalse(is_noted("torch.randn(60, 4).sign()", [*range(60)]))  # codes repeat by themselves
 
+    def test_a_remedy_for_batch_norm_is_said_to_change_the_training(self):
+        call = "consilium.fit(nn.Sequential(nn.Linear(1, 8), nn.BatchNorm1d(8), nn.Linear(8, 2)), loader, epochs=1, norm=%r)"
+        for norm, said in ("group", "does not load"), ("freeze", "trains differently"):
+            self.assertIn(said, " ".join(script(call % norm)[0][0]["faults"]))
+
     def test_an_own_split_is_not_taken_for_the_nodes(self):
         call = "consilium.fit(model, (X[20:], Y[20:]), criterion, epochs=2, test=(X[:20], Y[:20]))"
         self.assertEqual(script(call, **TABLE)[0][0]["per_patient"], "unknown patients")
