@@ -22,7 +22,9 @@ import (
 func TestASumAmidALongTrainingBarsOtherSets(t *testing.T) {
 	rememberingSums(t, func(t *testing.T, k *keepers) {
 		all, three := protocol.AllOf(4), protocol.AllOf(3)
-		attempt := func(round int) driver.Attempt { return driver.Attempt{Round: uint64(round), State: fmt.Append(nil, "model-", round)} }
+		attempt := func(round int) driver.Attempt {
+			return driver.Attempt{Round: uint64(round), State: fmt.Append(nil, "model-", round)}
+		}
 		open := func(home string) guard {
 			table := filepath.Join(home, "table")
 			s, err := OpenSums(home, table, table, k.Roster, k.study)

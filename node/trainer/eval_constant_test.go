@@ -272,7 +272,7 @@ func TestOneGroupOfScoresHasNoCutoffs(t *testing.T) {
 	r := newJudged(t, constantEntropy, "loss", "accuracy", "auc").finish(func(_ state, k int) *update {
 		return scoredPatients(k, 18, -1.5, 1.5, trueOdds)
 	})
-	if text := r.Text(); r.Cutoffs != nil || !strings.Contains(text, "form one group") {
+	if text := r.Text(); r.Cutoffs != nil || !strings.Contains(text, "on both sides of a threshold") {
 		t.Error(text)
 	}
 	for _, detail := range []string{"Worst-case bounds", "The disclosure rules ask"} {
@@ -309,7 +309,7 @@ func TestEachOfSeveralOutcomesHasItsCutoffs(t *testing.T) {
 		}
 	}
 	text := r.Text()
-	if !slices.Equal(r.Cutoffs, want) || !strings.Contains(text, "outcome 2 above") || !strings.Contains(text, "specificity for outcome 3, because") {
+	if !slices.Equal(r.Cutoffs, want) || !strings.Contains(text, "outcome 2 above") || !strings.Contains(text, "specificity for outcome 3. The") {
 		t.Errorf("got %v, want %v\n%s", r.Cutoffs, want, text)
 	}
 }
