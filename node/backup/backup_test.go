@@ -63,9 +63,9 @@ func files(t *testing.T, home string) (names []string) {
 	return names
 }
 
-func newKey(t *testing.T) *age.X25519Identity {
+func newKey(t *testing.T) *age.HybridIdentity {
 	t.Helper()
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
 	return key
 }
@@ -149,7 +149,7 @@ func (full) Write([]byte) (int, error) { return 0, syscall.ENOSPC }
 
 // Whoever makes a backup is told when the disk that it goes to is full.
 func TestABackupToAFullDisk(t *testing.T) {
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	require.NoError(t, err)
 	if _, err := Write(full{}, t.TempDir(), About{}, key.Recipient()); !errors.Is(err, syscall.ENOSPC) {
 		t.Errorf("it says %v", err)

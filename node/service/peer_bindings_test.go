@@ -29,7 +29,7 @@ func (f *federation) addTable(i, patients int) {
 // backUp returns a function that ends a hospital, and starts it again with its home as it is now.
 func (f *federation) backUp(i int) (restore func()) {
 	f.t.Helper()
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	require.NoError(f.t, err)
 	var saved bytes.Buffer
 	_, err = backup.Write(&saved, f.Homes[i], backup.About{}, key.Recipient())

@@ -220,7 +220,7 @@ func (e *ending) awaitClean(i int) {
 
 // check searches each home, and a new backup of it, after the study has reached a state.
 func (e *ending) check(state proposal.State, trained bool) {
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	require.NoError(e.t, err)
 
 	for i := range e.Homes {

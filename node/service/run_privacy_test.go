@@ -82,7 +82,7 @@ func TestQuestionsWithNoise(t *testing.T) {
 			require.NoError(t, err)
 		}
 		var before bytes.Buffer
-		key, err := age.GenerateX25519Identity()
+		key, err := age.GenerateHybridIdentity()
 		require.NoError(t, err)
 		_, err = backup.Write(&before, f.Homes[3], backup.About{}, key.Recipient())
 		require.NoError(t, err)

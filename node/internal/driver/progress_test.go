@@ -33,7 +33,7 @@ type churning struct {
 	nodes    []*Node
 	stops    []func() // nil for a dead hospital
 	archive  bytes.Buffer
-	sealedTo *age.X25519Identity
+	sealedTo *age.HybridIdentity
 
 	mu       sync.Mutex
 	oracle   *liveness.Oracle
@@ -184,7 +184,7 @@ func (c *churning) apply(p protocol.Party, kind churn.Kind) {
 			c.boot(i)
 		}
 	case churn.BackUp:
-		c.sealedTo, err = age.GenerateX25519Identity()
+		c.sealedTo, err = age.GenerateHybridIdentity()
 		require.NoError(c.t, err)
 		synctest.Wait()
 		_, err = backup.Write(&c.archive, c.Homes[i], backup.About{Time: time.Now()}, c.sealedTo.Recipient())

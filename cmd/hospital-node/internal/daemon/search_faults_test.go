@@ -189,14 +189,14 @@ func (s *schedule) tightenPolicy(h *hospital) {
 // savedHome is a backup with its key.
 type savedHome struct {
 	archive bytes.Buffer
-	key     *age.X25519Identity
+	key     *age.HybridIdentity
 	time    time.Time
 	table   export
 }
 
 // backUp saves a home, whose node may be running.
 func (s *schedule) backUp(h *hospital) {
-	key, err := age.GenerateX25519Identity()
+	key, err := age.GenerateHybridIdentity()
 	require.NoError(s.t, err)
 	h.backup = &savedHome{key: key, time: time.Now(), table: h.tables[len(h.tables)-1]}
 	_, err = backup.Write(&h.backup.archive, h.dir, backup.About{Hospital: h.name, Time: time.Now()}, key.Recipient())

@@ -19,7 +19,7 @@ func TestARestoredHomeFetchesTheStoppedModelOfEarlierMembers(t *testing.T) {
 	simulate(t, 4, func(t *testing.T, f *federation) {
 		remaining := f.members[:3]
 		stopper, holder, restored := remaining[0], remaining[1], remaining[2]
-		key, err := age.GenerateX25519Identity()
+		key, err := age.GenerateHybridIdentity()
 		require.NoError(t, err)
 		var saved bytes.Buffer
 		_, err = backup.Write(&saved, restored.dir, backup.About{}, key.Recipient())

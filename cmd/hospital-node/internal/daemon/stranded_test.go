@@ -27,7 +27,7 @@ func TestAHomeRestoredIntoATrainingFollowsToTheNextRoster(t *testing.T) {
 		f.agree(f.members, "pilot", shortNetwork)
 		f.each(f.members, (*member).computes, "pilot")
 
-		key, err := age.GenerateX25519Identity()
+		key, err := age.GenerateHybridIdentity()
 		require.NoError(t, err)
 		var archive bytes.Buffer
 		m.stop()

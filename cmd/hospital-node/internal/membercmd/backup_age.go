@@ -57,6 +57,7 @@ func (f *ageFlags) parseRecipients() (recipients []age.Recipient, err error) {
 			return nil, errors.New("--recipient: this is an age private key, which is now in your shell's history: generate a new " +
 				"one, and give its public key, age1…")
 		}
+		//lint:ignore SA1019 hospitals have X25519 keys, with which their backups must go on working
 		own, err := age.ParseRecipients(strings.NewReader(text))
 		if err != nil {
 			return nil, errors.New("--recipient: expected an age public key, which begins with age1, or with age1pq1 if it is post-quantum")
