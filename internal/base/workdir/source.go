@@ -133,7 +133,8 @@ func (s *Source) Watch() (warnings func() []string) {
 			return nil
 		}
 		return []string{fmt.Sprintf("All hospitals share %s, which changed during the training. If the program writes there, one "+
-			"hospital may have trained on another's patients: let it write to a new file or folder below its own instead.", words.Printable(slices.Min(changed)))}
+			"hospital may have trained on another's patients: let it write to a new file or folder below its own instead.",
+			words.Printable(slices.Min(changed)))}
 	}
 }
 

@@ -113,7 +113,7 @@ func describeEnd(state proposal.State) string {
 	if state == proposal.Finished {
 		return "It has finished."
 	}
-	return "It has not finished: hospital-node study list says why."
+	return "It has not finished. For the reason, run `hospital-node study list`."
 }
 
 // describeWait says whether a stalled study waits for the hospital self, and for which others.
