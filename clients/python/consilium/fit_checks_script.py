@@ -21,6 +21,8 @@ def find_faults(model: torch.nn.Module, loop: Optional[Loop]) -> list[str]:
     for file, statement, following in _statements_in_progress():
         if loop and isinstance(statement, (ast.For, ast.While)):
             raise CannotHonour(f"a call within the loop in line {statement.lineno} of {file}", ONE_MODEL)
+        if not loop and isinstance(statement, ast.Try) and any(map(_catches_exit, statement.handlers)):
+            break
 
         for later in following:
             if not loop:
@@ -29,6 +31,11 @@ def find_faults(model: torch.nn.Module, loop: Optional[Loop]) -> list[str]:
             if any(isinstance(node, ast.Call) and ast.unparse(node.func) == "consilium.fit" for node in ast.walk(later)):
                 raise CannotHonour(f"a second call, in line {later.lineno} of {file}", ONE_MODEL)
     return faults
+
+
+def _catches_exit(handler: ast.ExceptHandler) -> bool:
+    """Whether the script goes on after the SystemExit with which fit ends."""
+    return handler.type is None or any(name in ast.unparse(handler.type) for name in ("SystemExit", "BaseException"))
 
 
 def _describe_unused(model: torch.nn.Module, loop: Optional[Loop]) -> Iterator[str]:
