@@ -115,7 +115,7 @@ func TestRestoreRefuses(t *testing.T) {
 	_, err := Write(&file, home, About{}, key.Recipient())
 	require.NoError(t, err)
 	changed := bytes.Clone(file.Bytes())
-	changed[len(changed)/2] ^= 1
+	changed[len(changed)-100] ^= 1 // in the payload: a changed header looks like another key
 	back := t.TempDir()
 	for what, c := range map[string]struct {
 		data []byte
