@@ -75,7 +75,7 @@ func TestASumAmidALongTrainingBarsOtherSets(t *testing.T) {
 }
 
 func restoreElsewhere(t *testing.T, home string) (restored string) {
-	key, err := encryption.GenerateX25519Identity()
+	key, err := encryption.GenerateHybridIdentity()
 	require.NoError(t, err)
 	file := filepath.Join(t.TempDir(), "backup")
 	_, err = backup.Save(file, home, backup.About{Time: time.Now()}, key.Recipient())
