@@ -25,6 +25,8 @@ type recordedStudy struct {
 
 	open   bool   // this hospital has approved or begun it, and it is not over
 	folder string // in the home, or "" if it is unknown
+
+	refused bool // the record has a no of this hospital, which holds even before it is signed
 }
 
 // readStudies returns the studies in the record, and finds out which of them are open.
@@ -52,7 +54,7 @@ func readStudies(ctx context.Context, dir string, abandon []string) ([]*recorded
 	for _, s := range studies {
 		if p, found := proposals[s.hash]; found {
 			s.folder = node.StudyDir(dir, p.Hash)
-			takesPart := s.approved || s.began || p.Approved().Has(p.self)
+			takesPart := (s.approved || s.began || p.Approved().Has(p.self)) && !s.refused
 			s.open = takesPart && !isRemoved && !noticelog.IsOver(p.Study, p.self) && !studyfiles.IsDeleted(s.folder)
 		} else {
 			s.judgeByRecord(dir, abandon)
@@ -99,6 +101,7 @@ func recordedStudies(events []record.Event, hospital string) (all []*recordedStu
 		case e.Kind == record.Answered && own:
 			s.approved = e.Answer == "yes"
 			s.ended = e.Answer != "yes"
+			s.refused = e.Answer == "no" && !e.Follows
 		case e.Kind == record.Began:
 			s.began = true
 			s.table = e.Table
