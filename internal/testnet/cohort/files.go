@@ -288,22 +288,22 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 			return nil, nil, err
 		}
 	}
-	c.Notes = notes(reports, asked.Variables)
+	c.Notes = c.describeReading(reports, asked)
 	if warnings := outcome.Warnings(options.Outcomes, c.Tables, d == nil); warnings != nil {
 		c.Notes = append(c.Notes, strings.Join(warnings, " "))
 	}
 	return c, left, nil
 }
 
-// notes says how tables were read. It gives each note once, with all hospitals to which it applies.
-func notes(reports []*table.Report, variables []string) (lines []string) {
+// describeReading says how the tables were read. It gives each note once, with all hospitals to which it applies.
+func (c *Cohort) describeReading(reports []*table.Report, asked Asked) (lines []string) {
 	of := map[string][]string{}
-	for _, r := range reports {
+	for i, r := range reports {
 		account := []string{r.Account.String()}
 		if r.Folder != nil {
 			account = append([]string{r.Folder.Reading()}, r.Folder.Lines()...)
 		}
-		for _, note := range append(account, r.Notes(variables)...) {
+		for _, note := range slices.Concat(account, r.Notes(asked.Variables), describeHeaps(c.Tables[i], asked)) {
 			if of[note] == nil {
 				lines = append(lines, note)
 			}
@@ -315,6 +315,21 @@ func notes(reports []*table.Report, variables []string) (lines []string) {
 		lines[i] = strings.Join(of[note], ", ") + ": " + note
 	}
 	return lines
+}
+
+// describeHeaps names the numbers of a statistical question that lie within their range and yet look like a code for "not measured", as
+// `data check` does. A training gets no such notes: it reads all columns, among which true heaps, such as 30 of 30 days, are common.
+func describeHeaps(t *table.Table, asked Asked) []string {
+	if len(asked.Questions) == 0 || outcome.TrainingOf(asked.Questions, nil) != nil {
+		return nil
+	}
+
+	variables := asked.Variables
+	if slices.Contains(variables, ".") {
+		variables = nil
+	}
+	heaps := table.Report{Findings: t.Implausible(variables)}
+	return heaps.Notes(nil)
 }
 
 // renameAsAsked renames the variables of a drafted dictionary as the questions call them. Questions may use the columns' names in any
