@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +14,8 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
 	"consilium/internal/node/health"
+	"consilium/internal/node/modeluse"
+	"consilium/node/results"
 	"consilium/node/service"
 )
 
@@ -75,7 +78,9 @@ func watchStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report
 		w.show(shown, trainings, time.Now())
 		if ended {
 			a.Screen().Clear()
-			return &Report{Listed: *shown}, printEnd(ctx, a, client, shown)
+			err := printEnd(ctx, a, client, shown)
+			printScriptFiles(a, f.Home, shown)
+			return &Report{Listed: *shown}, err
 		}
 
 		select {
@@ -160,6 +165,16 @@ func printEnd(ctx context.Context, a *cli.App, client *service.Client, l *servic
 		a.Printf("The results are in %s.\n", l.Results)
 	}
 	return err
+}
+
+// printScriptFiles says on standard error where a script's last run leaves its files. That run begins only when the study has finished.
+func printScriptFiles(a *cli.App, home string, l *service.Listed) {
+	if a.Remote || l.Results == "" {
+		return
+	}
+	if text := modeluse.ScriptFiles(home, results.Folder(home, filepath.Base(l.Results))); text != "" {
+		a.Progressf("%s", strings.TrimSuffix(text, "\n"))
+	}
 }
 
 // printWaits names the stragglers of a study on standard error. Standard output has what hospitals may compare with each other.

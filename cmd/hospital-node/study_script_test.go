@@ -1,0 +1,29 @@
+package main
+
+import (
+	"testing"
+
+	"consilium/internal/test/long"
+)
+
+const savesAfterFit = `
+import consilium, csv, torch
+rows = [row for row in csv.DictReader(open("patients.csv")) if row["age"]]
+examples = torch.tensor([[float(row["age"]) / 100] for row in rows]), torch.tensor([int(row["readmitted"] == "yes") for row in rows])
+model = torch.nn.Linear(1, 2)
+consilium.fit(model, examples, torch.nn.CrossEntropyLoss(), optimizer=torch.optim.SGD(model.parameters(), lr=0.1), epochs=1)
+torch.save(model.state_dict(), "model.pt")
+`
+
+// The study has finished before the script's last lines begin, so watch may end while their files are still missing.
+func TestWatchSaysWhereAScriptLeavesItsFiles(t *testing.T) {
+	python := long.Torch(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "dropouts")
+	w.write("script.py", savesAfterFit)
+	w.startTestnet("patients.csv --hospitals 3 --name pilot --program '" + python + " script.py'")
+	w.latestStudy("testnet/hospital-1", 1)
+
+	w.expect(w.run(exitOK, "study watch pilot --home testnet/hospital-1"), "pilot: Finished.", "program-files")
+}
