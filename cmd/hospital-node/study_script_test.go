@@ -15,8 +15,7 @@ consilium.fit(model, examples, torch.nn.CrossEntropyLoss(), optimizer=torch.opti
 torch.save(model.state_dict(), "model.pt")
 `
 
-// The study has finished before the script's last lines begin, so watch may end while their files are still missing.
-func TestWatchSaysWhereAScriptLeavesItsFiles(t *testing.T) {
+func TestAHospitalLearnsWhatAScriptHasLeft(t *testing.T) {
 	python := long.Torch(t)
 	t.Parallel()
 
@@ -25,5 +24,12 @@ func TestWatchSaysWhereAScriptLeavesItsFiles(t *testing.T) {
 	w.startTestnet("patients.csv --hospitals 3 --name pilot --program '" + python + " script.py'")
 	w.latestStudy("testnet/hospital-1", 1)
 
+	// The study has finished before the script's last lines begin, so watch may end while their files are still missing.
 	w.expect(w.run(exitOK, "study watch pilot --home testnet/hospital-1"), "pilot: Finished.", "program-files")
+
+	// The script has trained on all rows, including those that the node would have held out.
+	w.expect(w.run(exitInput, "data held-out pilot --home testnet/hospital-1 --out split.csv"), "chooses its own test patients")
+	if text := w.read("split.csv"); text != "" {
+		t.Errorf("a split of %d bytes was written, want none", len(text))
+	}
 }
