@@ -206,6 +206,7 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 	}
 	a.Printf("Before you start the node, repeat any later imports (`data add`), changes of rules (policy.toml) and deletions\n" +
 		"(`data remove`). Once it runs, repeat any later `study delete`.\n")
+	printRevivedAccess(a, f.home)
 	if r.Report, err = wishes.ReadReport(f.home); err != nil {
 		return nil, err
 	}
@@ -221,6 +222,17 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 			settings.Data)
 	}
 	return r, nil
+}
+
+// printRevivedAccess warns that a backup admits people whose access may have been revoked since.
+func printRevivedAccess(a *cli.App, dir string) {
+	if cli.Exists(filepath.Join(dir, "page.json")) {
+		a.Printf("Whoever had access to the approval page at the time of the backup has it again. As soon as the node runs, repeat\n" +
+			"any later revocation (`page --for NAME --remove`).\n")
+	}
+	if keys := filepath.Join(dir, ".ssh", "authorized_keys"); cli.Exists(keys) {
+		a.Printf("Delete from %s any key that you have removed since the backup.\n", keys)
+	}
 }
 
 // printApprovals lists the studies that the node will take part in without asking, and returns their hashes.
