@@ -21,9 +21,10 @@ cf02d8b1 homes cli sweeps clients library secagg
 8a4c6ed5 homes cli sweeps library secagg
 1e151482 homes cli sweeps sharing
 33c0b2eb homes cli sweeps
-88bedf9d names homes cli sweeps
+88bedf9d homes cli sweeps
 3daeb08f homes cli sweeps
-d09786e6 homes cli"
+d09786e6 homes cli
+6395bfb9 names homes cli scripts"
 
 refuse() { echo "run.sh: $*" >&2; exit 2; }
 [ "$(sed -n 's/^module //p' go.mod 2>/dev/null)" = consilium ] || refuse "run this in the project's root"
