@@ -77,7 +77,7 @@ func (b *Bundle) addFaults(faults []string) {
 	}
 }
 
-// auditMetrics lets the adapter for Flower or NVFlare play some rounds with its client, as adapter_checks.py describes.
+// auditMetrics lets the adapter for Flower or NVFlare play some rounds with its client, as _checks/client_metrics.py describes.
 func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []string {
 	const played = 8 // a client may end after the rounds that it is told of
 	s.Rounds = max(s.Rounds, played)

@@ -18,7 +18,7 @@ var (
 // libraryMessages returns the sentences in the source of the Python library's checks.
 func libraryMessages(t *testing.T) (messages []string) {
 	t.Helper()
-	files, _ := filepath.Glob("../../../clients/python/consilium/fit_checks*.py")
+	files, _ := filepath.Glob("../../../clients/python/consilium/_checks/*.py")
 	var source string
 	for _, file := range files {
 		text, err := os.ReadFile(file)

@@ -1,0 +1,170 @@
+"""Loads the examples of a Dataset in batches, and leaves out those that cannot be read."""
+import errno, hashlib, random, re, sys
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple, Optional
+
+import numpy as np
+import torch
+from torch.utils.data import DataLoader, default_collate
+
+from .. import torchrun
+from .._model.lightning_hooks import BatchHooks
+from . import generators
+from .table import Rows
+
+
+class Batch(NamedTuple):
+    indices: list[int]  # of the examples in it
+    data: Any  # as collate made it; None without any example
+    failures: dict[int, str]  # why the other examples that were asked for cannot be read
+
+
+class Examples:
+    """A Dataset, of which each rank loads its part. patients has a number for each example, if it is known whose they are."""
+
+    def __init__(self, data: Any, device: torch.device, dtype: torch.dtype, collate: Optional[Callable[[list[Any]], Any]] = None,
+                 workers: int = 0, patients: Optional[list[int]] = None, hooks: Optional[BatchHooks] = None,
+                 max_batch: Optional[int] = None) -> None:
+        # A Dataset of another length does not follow the table row by row, so it is unknown whose its examples are.
+        self.patients = patients if patients is not None and len(patients) == len(data) else None
+        self.unreadable: set[int] = set()  # as far as they have been tried
+        self._source, self._device, self.dtype = _Source(data, collate or default_collate), device, dtype
+        self.hooks = hooks
+        self.max_batch = max_batch  # that of the script's loader, whose examples may be too large or too unequal for more
+
+        # This list is the loader's sampler, and batches refills it in place. One request is a whole batch, so the loader neither batches
+        # nor collates.
+        self._requests: list[tuple[list[int], int]] = []
+        self._loader: Any = None
+        if workers:
+            self._loader = DataLoader(self._source, batch_size=None, sampler=self._requests, collate_fn=lambda batch: batch,
+                                      num_workers=workers, persistent_workers=True, multiprocessing_context="fork")
+
+    def __len__(self) -> int:
+        return len(self._source.data)
+
+    def load(self, indices: Sequence[int], seed: int, hook_seed: Optional[int] = None) -> Any:
+        """One batch on the device, loaded by this rank alone, or None if none of its examples can be read. With hook_seed, the
+        random numbers of the hooks do not depend on the examples."""
+        batch = self._source[list(indices), seed]
+        self._log_unreadable(batch.failures)
+        if self.hooks and hook_seed is not None:
+            self._source.seed(hook_seed, -1)  # no example has this index
+        return self._prepare(batch.data) if batch.indices else None
+
+    def collated(self, indices: Sequence[int]) -> Any:
+        """One batch as collate makes it, before any hook or conversion."""
+        return self._source[list(indices), 0].data
+
+    def seed_own_generators(self) -> None:
+        """From now on, the Dataset's own generators are seeded for each example too. Only the checks need that."""
+        self._source.generators = generators.find(self._source.data)
+
+    def seed_all_alike(self) -> None:
+        """From now on, load gives each example the same random numbers, whatever its index."""
+        self._source.seeds_by_index = False
+
+    def batches(self, indices: Sequence[int], seed: int, size: Optional[int]) -> Iterator[Batch]:
+        """This rank's part of the examples, in batches of at most size. All ranks have to exhaust the iterator."""
+        mine = list(indices[torchrun.RANK::torchrun.COUNT])
+        size = min(filter(None, (size, self.max_batch)), default=None)
+        # The number of batches is rounded up, and the examples are divided evenly among them. Without a size there is one batch.
+        count = -(-len(mine) // (size or len(mine) or 1))
+        self._requests[:] = [(mine[i * len(mine) // count:(i + 1) * len(mine) // count], seed) for i in range(count)]
+
+        failures: dict[int, str] = {}
+        for batch in self._loader if self._loader is not None else (self._source[request] for request in self._requests):
+            failures.update(batch.failures)
+            if batch.indices:
+                yield batch._replace(data=self._prepare(batch.data))
+
+        for found in torchrun.gather(failures):
+            self._log_unreadable(found)
+        if failures and len(self.unreadable) > max(len(self) // 2, 1):
+            raise SystemExit(f"most of the {len(self)} examples cannot be read, such as this one: {next(iter(failures.values()))}")
+
+    def _log_unreadable(self, failures: dict[int, str]) -> None:
+        """Logs the first few causes. They may name a patient's file, so the node learns only the count."""
+        for index, cause in failures.items():
+            if index not in self.unreadable and len(self.unreadable) < 10 and torchrun.RANK == 0:
+                print(f"consilium: an example is left out, because it cannot be read: {cause}", file=sys.stderr)
+            self.unreadable.add(index)
+
+    def _prepare(self, batch: Any) -> Any:
+        return self.hooks.around(self._to_device, batch) if self.hooks else self._to_device(batch)
+
+    def _to_device(self, value: Any) -> Any:
+        """Moves a batch to the device. Python's floats are collated as float64, and become dtype."""
+        if isinstance(value, torch.Tensor):
+            return value.to(self._device, self.dtype if value.dtype == torch.float64 else value.dtype)
+        if isinstance(value, Mapping):
+            moved = {key: self._to_device(item) for key, item in value.items()}
+            kind: Any = type(value) if hasattr(value, "to") else dict  # such as a tokeniser's BatchEncoding
+            return kind(moved)
+        if isinstance(value, (list, tuple)):
+            items = [self._to_device(item) for item in value]
+            return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
+        return value.to(self._device) if hasattr(value, "to") else value
+
+
+class _Source(torch.utils.data.Dataset):
+    """Maps a request, which is some indices and a seed, to a Batch. It runs in the worker processes, if there are any."""
+
+    def __init__(self, data: Any, collate: Any) -> None:
+        self.data, self._collate, self.seeds_by_index = data, collate, True
+        self.generators: list[Any] = []
+
+    def __getitem__(self, request: tuple[list[int], int]) -> Batch:
+        indices, seed = request
+        items, failures = {}, {}
+        # Seeding takes time, and is skipped for rows of a table without a transform, which draw no random numbers.
+        is_random = not isinstance(self.data, Rows) or self.data.reader.augments
+        for index in indices:
+            if is_random or index == indices[-1]:  # the last seed is also that of the forward pass
+                self.seed(seed, index if self.seeds_by_index else 0)
+            try:
+                items[index] = self.data[index]
+            except Exception as error:
+                _raise_machine_fault(error)
+                failures[index] = _describe(error)
+        readable = [index for index in indices if index in items]
+        return Batch(readable, self._collate([items[index] for index in readable]) if items else None, failures)
+
+    def seed(self, seed: int, index: int) -> None:
+        """Seeds the generators for one example, so that its augmentation does not depend on batches, workers or ranks."""
+        # 32 bytes each for Python and numpy, 8 for torch and 4 for MONAI.
+        digest = hashlib.shake_256(f"example {seed} {index}".encode()).digest(76)
+        random.seed(int.from_bytes(digest[:32], "little"))
+        np.random.seed(np.frombuffer(digest[32:64], "<u4"))
+        torch.default_generator.manual_seed(int.from_bytes(digest[64:72], "little"))
+        for number, generator in enumerate(self.generators):
+            generators.seed(generator, int.from_bytes(digest[72:], "little") ^ number)
+
+        data = self.data.dataset if isinstance(self.data, torch.utils.data.Subset) else self.data
+        if hasattr(getattr(data, "transform", None), "set_random_state"):  # MONAI's transforms have generators of their own
+            data.transform.set_random_state(seed=int.from_bytes(digest[72:], "little"))
+
+
+# What pydicom 2 and 3 and Pillow say of a sound file for whose compression no decoder is installed.
+_NO_DECODER = re.compile(r"missing (required )?dependencies|only supported by Pillow if|Pillow does not support|decoder \w+ not available")
+_EXHAUSTED = (errno.EMFILE, errno.ENFILE, errno.ENOMEM, errno.ENOSPC, errno.ESTALE)
+
+
+def _raise_machine_fault(error: Optional[BaseException]) -> None:
+    """Ends the program if the machine, and not the example, has caused an error. Leaving such examples out would bias the model: a
+    scanner that compresses its files may be the one that sees the sick patients."""
+    while error:
+        if isinstance(error, (ImportError, MemoryError)) or isinstance(error, OSError) and error.errno in _EXHAUSTED:
+            raise error
+        if _NO_DECODER.search(str(error)):
+            raise SystemExit("a compressed image needs a decoder that is not installed: for DICOM, install GDCM (python-gdcm) or "
+                             f"pylibjpeg with its plugins at this hospital. The reader says: {error}")
+        error = error.__cause__
+
+
+def _describe(error: BaseException) -> str:
+    """An exception with its root cause, which MONAI, for one, wraps several times."""
+    root = error
+    while root.__cause__:
+        root = root.__cause__
+    return f"{type(error).__name__}: {error}" + (f" ({type(root).__name__}: {root})" if root is not error else "")

@@ -1,0 +1,142 @@
+"""consilium.StandardScaler: scikit-learn's scaler, fitted to the rows of all hospitals. node/trainer/scaler.go has the sums."""
+import copy, hashlib, importlib.util, multiprocessing
+from typing import Any
+
+import numpy as np
+
+MAX_COLUMNS = 5000  # of all scalers, whose summaries have to fit the header of a frame
+MAX_VALUE = 1e20
+
+
+class _PlainScaler:
+    """Takes the place of scikit-learn's class where that is not installed."""
+    mean_: Any
+    scale_: Any
+    n_features_in_: int
+
+    def __init__(self, *, copy: bool = True, with_mean: bool = True, with_std: bool = True) -> None:
+        self.copy, self.with_mean, self.with_std = copy, with_mean, with_std
+
+    def transform(self, X: Any) -> np.ndarray:
+        x = self._floats(X)
+        x -= self.mean_ if self.with_mean else 0
+        x /= self.scale_ if self.with_std else 1
+        return x
+
+    def inverse_transform(self, X: Any) -> np.ndarray:
+        x = self._floats(X)
+        x *= self.scale_ if self.with_std else 1
+        x += self.mean_ if self.with_mean else 0
+        return x
+
+    def fit_transform(self: Any, X: Any, y: Any = None, **options: Any) -> np.ndarray:
+        return self.fit(X, y, **options).transform(X)
+
+    def _floats(self, X: Any) -> np.ndarray:
+        x, names = np.asarray(X), _column_names(X)
+        if x.shape[1:] != (self.n_features_in_,) or names and names != list(getattr(self, "feature_names_in_", names)):
+            raise ValueError(f"the scaler expects the {self.n_features_in_} columns to which it was fitted, in the same order")
+        return x.astype(x.dtype if x.dtype.kind == "f" else float, copy=self.copy)
+
+
+_Base: Any = importlib.import_module("sklearn.preprocessing").StandardScaler if importlib.util.find_spec("sklearn") else _PlainScaler
+
+
+class StandardScaler(_Base):
+    """Standardises each column by its mean and standard deviation over all hospitals, ignoring NaN.
+
+        scaler = consilium.StandardScaler()
+        x_train, x_test = scaler.fit_transform(x_train), scaler.transform(x_test)
+
+    Fit it before consilium.fit or run, and to the same rows at every launch. The nodes launch the program once to sum the figures, under
+    the disclosure rules. Until then the scaler has stand-ins, so its figures must not enter the model's state_dict.
+
+    A fitted scaler is pickled as scikit-learn's if that is installed, and can then be loaded without this library."""
+
+    def fit(self, X: Any, y: Any = None, sample_weight: Any = None) -> "StandardScaler":
+        """Takes the figures of the rows that all hospitals pass to this call. y is ignored."""
+        if sample_weight is not None or hasattr(X, "toarray"):
+            raise SystemExit("consilium.StandardScaler takes neither sample_weight nor a sparse matrix: pass a dense array alone")
+        x, names = np.asarray(X, float), _column_names(X)
+        if x.ndim != 2 or not x.shape[1]:
+            raise ValueError(f"the scaler expects a 2D array with columns, got the shape {x.shape}: for one column, use reshape(-1, 1)")
+
+        columns = _pool(x, names or [""] * x.shape[1])
+        count, mean, variance = (np.array([column[key] for column in columns], float) for key in ("count", "mean", "variance"))
+        self.n_features_in_ = x.shape[1]
+        self.n_samples_seen_ = count.astype(int) if np.ptp(count) else np.int64(count[0])
+        self.mean_ = mean if self.with_mean or self.with_std else None
+        self.var_ = variance if self.with_std else None
+        self.scale_ = np.where(variance > 0, np.sqrt(variance), 1) if self.with_std else None
+
+        self.__dict__.pop("feature_names_in_", None)
+        if names:
+            self.feature_names_in_ = np.array(names, object)
+        return self
+
+    def partial_fit(self, *args: Any, **kwargs: Any) -> None:
+        """Is refused."""
+        raise SystemExit("consilium.StandardScaler has no partial_fit: call scaler.fit once, with all rows")
+
+    def __reduce_ex__(self, protocol: Any) -> Any:
+        if type(self) is not StandardScaler or _Base is _PlainScaler or not hasattr(self, "scale_"):
+            return super().__reduce_ex__(protocol)
+        return _Base, (), {**_Base().__getstate__(), **vars(self)}
+
+    # A copy would otherwise be made like a pickle, and its next fit would cover one hospital.
+    def __copy__(self) -> "StandardScaler":
+        twin = object.__new__(type(self))
+        twin.__dict__.update(vars(self))
+        return twin
+
+    def __deepcopy__(self, memo: Any) -> "StandardScaler":
+        twin = copy.copy(self)
+        twin.__dict__.update(copy.deepcopy(vars(self), memo))
+        return twin
+
+
+# A pickle names the class's module, and this is the name under which every release finds it.
+StandardScaler.__module__ = "consilium.data_scaler"
+
+
+def _column_names(X: Any) -> list[str]:
+    names = list(getattr(X, "columns", ()))
+    return names if all(isinstance(name, str) for name in names) else []
+
+
+def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
+    """Announces a fit to the node, and returns the joint figures of its columns, or stand-ins."""
+    from .. import training  # only here, since importing it may take over standard output
+    if multiprocessing.parent_process():
+        raise SystemExit("consilium.StandardScaler is fitted in a worker process: fit it in the main one, without n_jobs")
+    study = training.first_frame()
+    if not study.get("pools_scalers"):
+        raise SystemExit("consilium.StandardScaler needs hospital-node 0.15.0 or later: upgrade the node")
+    if study.get("is_described"):
+        raise SystemExit("consilium.StandardScaler is fitted after the training has begun, when the hospitals can no longer sum its "
+                         "figures: fit it above consilium.fit or run, and call only scaler.transform from there on")
+
+    fits = study.setdefault("scaler_inputs", [])
+    if len(names) + sum(len(fit["columns"]) for fit in fits) > MAX_COLUMNS:
+        raise SystemExit(f"consilium.StandardScaler takes at most {MAX_COLUMNS} columns in all: scale the others by fixed numbers")
+    if len(huge := np.flatnonzero((np.abs(x) > MAX_VALUE).any(0))):
+        raise ValueError(f"the scaler's column {names[huge[0]] or huge[0]} has a value beyond {MAX_VALUE:g}: replace it by NaN")
+
+    own, digest = [], hashlib.sha256()
+    for name, column in zip(names, x.T):
+        values = np.sort(column[~np.isnan(column)] + 0.0)  # neither the rows' order nor the sign of zero matters
+        digest.update(values.tobytes())
+        own.append(_summarise(name, values))
+    fits.append({"columns": own, "rows": len(x), "digest": digest.hexdigest()})
+
+    joint = study.get("scalers", [])[len(fits) - 1:]
+    if joint and len(joint[0]) == len(own):  # the node refuses other columns before any round
+        return joint[0]
+    # The checks need inputs of a realistic size, but would take exact figures for a scaler of the hospital's own.
+    return [{**column, "mean": column["mean"] + column["variance"]**0.5 / 8} for column in own]
+
+
+def _summarise(name: str, values: np.ndarray) -> dict[str, Any]:
+    uncommon = len(values) - int(np.unique(values, return_counts=True)[1].max(initial=0))
+    mean, variance = (values.mean(), values.var()) if uncommon else (values[:1].sum(), 0)
+    return {"name": name, "count": len(values), "mean": float(mean), "variance": float(variance), "uncommon": uncommon}

@@ -1,0 +1,139 @@
+"""Chooses the device and the precision of consilium.fit, and lets a program that was written for the CPU run on a GPU."""
+import contextlib, re, sys
+from collections.abc import Callable, Iterator
+from typing import Any, Optional
+
+import torch
+from torch.utils._pytree import tree_flatten, tree_map
+
+from .. import torchrun
+
+# What torch says of tensors on two devices: in general, of an index, and of a convolution's weight.
+_MIXED_DEVICES = re.compile(r"same device|^Input type \(.*\) and weight type \(.*\) should be the same")
+# Names of operations that write to their first argument: add_ and its like, assignment to an item, and += and its like.
+_IN_PLACE = re.compile(r"[^_]_$|^__(setitem|i(add|sub|mul|div|truediv|floordiv|mod|pow|and|or|xor))__$")
+
+
+def choose() -> torch.device:
+    if not torch.cuda.is_available():
+        return torch.device("cpu")
+    torch.cuda.set_device(torchrun.LOCAL_RANK % torch.cuda.device_count())
+    return torch.device("cuda", torch.cuda.current_device())
+
+
+def describe(device: torch.device) -> str:
+    name = f"{device} ({torch.cuda.get_device_name(device)})" if device.type == "cuda" else str(device)
+    return name + (f", {torchrun.COUNT} ranks" if torchrun.COUNT > 1 else "")
+
+
+def choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optional[torch.dtype]:
+    """The type that was asked for, by the argument or by a torch.autocast around the call, or None for full precision."""
+    if dtype is None:
+        # A matrix product has the type of the enclosing autocast, if there is one.
+        dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype
+    if dtype == torch.float16:
+        raise SystemExit("autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16")
+    if dtype not in (torch.bfloat16, torch.float32, torch.float64):
+        raise TypeError(f"autocast={dtype!r} is not supported: pass torch.bfloat16, or None")
+
+    if dtype == torch.bfloat16 and device.type == "cuda" and not _has_bfloat16():
+        print("consilium: this GPU has no bfloat16, so it trains in full precision", file=sys.stderr)
+        return None
+    return dtype if dtype == torch.bfloat16 else None
+
+
+def _has_bfloat16() -> bool:
+    """By default, torch also counts the emulation on older GPUs, which is slower than full precision."""
+    try:
+        return torch.cuda.is_bf16_supported(including_emulation=False)
+    except TypeError:  # an older torch lacks the argument
+        return torch.cuda.is_bf16_supported() and (bool(torch.version.hip) or torch.cuda.get_device_capability()[0] >= 8)
+
+
+@contextlib.contextmanager
+def for_checks(model: torch.nn.Module) -> Iterator[None]:
+    """Switches off TF32 and bfloat16 within float32 operations, whose mantissas are too short for the checks' tolerances. For a recurrent
+    model it also switches off cuDNN, which refuses a backward pass in evaluation mode."""
+    cudnn = torch.backends.cudnn
+    with contextlib.ExitStack() as stack:
+        def switch(backend: Any, name: str, on: Any, off: Any) -> None:
+            if getattr(backend, name, None) == on:
+                setattr(backend, name, off)
+                stack.callback(setattr, backend, name, on)
+
+        # From torch 2.9 on, each operation has its own precision. The older settings below overwrite these, so they are restored last.
+        operations = _operations_with_a_precision()
+        for operation in operations:
+            stack.callback(setattr, operation, "fp32_precision", operation.fp32_precision)
+
+        # torch refuses to report an older setting once a program has used its successor.
+        with contextlib.suppress(RuntimeError):
+            stack.callback(torch.set_float32_matmul_precision, torch.get_float32_matmul_precision())
+            torch.set_float32_matmul_precision("highest")
+        with contextlib.suppress(RuntimeError):
+            switch(cudnn, "allow_tf32", True, False)
+        for operation in operations:
+            if operation.fp32_precision in ("tf32", "bf16"):
+                operation.fp32_precision = "ieee"
+
+        if any(isinstance(layer, (torch.nn.RNNBase, torch.jit.ScriptModule)) for layer in model.modules()):
+            switch(cudnn, "enabled", True, False)
+        yield
+
+
+def _operations_with_a_precision() -> list[Any]:
+    backends = torch.backends.cuda, torch.backends.cudnn, torch.backends.mkldnn
+    operations = [getattr(backend, name, None) for backend in backends for name in ("matmul", "conv", "rnn")]
+    return [operation for operation in operations if operation is not None] if hasattr(torch.backends, "fp32_precision") else []
+
+
+def autocast(device_type: str, dtype: Optional[torch.dtype]) -> contextlib.AbstractContextManager[Any]:
+    """Mixed precision in a type, or none. It has no cache, whose copies of the weights would outlive a round inside another autocast."""
+    if dtype is None:  # torch 1.13 checks that the GPU has the type even of a disabled autocast
+        return torch.autocast(device_type, enabled=False)
+    return torch.autocast(device_type, dtype, cache_enabled=False)
+
+
+def mixes_devices(error: BaseException) -> bool:
+    return isinstance(error, RuntimeError) and bool(_MIXED_DEVICES.search(str(error)))
+
+
+class MovingOperands:
+    """Wraps a step or a measure whose tensors may not all be on the GPU: class weights in a dict, in a variable, or made on the spot.
+
+    Such tensors cannot all be found beforehand, and a Dataset may share them. So from the first call that fails for that reason, the
+    operations that fail get copies on the device. A program without such tensors runs as it is."""
+
+    def __init__(self, function: Callable[..., Any], device: torch.device) -> None:
+        self._function, self._device, self._moves = function, device, False
+
+    def __call__(self, model: torch.nn.Module, batch: Any) -> Any:
+        if not self._moves:
+            try:
+                return self._function(model, batch)
+            except RuntimeError as error:
+                if not mixes_devices(error):
+                    raise
+            self._moves = True
+
+        with _RetryOnDevice(self._device):
+            return self._function(model, batch)
+
+
+# Intercepts every torch operation, and repeats one that failed for mixed devices with its tensors moved to the device.
+class _RetryOnDevice(torch.overrides.TorchFunctionMode):
+    def __init__(self, device: torch.device) -> None:
+        super().__init__()
+        self._device = device
+
+    def __torch_function__(self, function: Any, types: Any, args: Any = (), kwargs: Any = None) -> Any:
+        kwargs = kwargs or {}
+        try:
+            return function(*args, **kwargs)
+        except RuntimeError as error:
+            written = tree_flatten([args[:1] if _IN_PLACE.search(getattr(function, "__name__", "")) else (), kwargs.get("out")])[0]
+            if not mixes_devices(error) or any(isinstance(t, torch.Tensor) and t.device.type == "cpu" for t in written):
+                raise  # a write to a copy would be lost
+
+        args, kwargs = tree_map(lambda x: x.to(self._device) if isinstance(x, torch.Tensor) else x, (args, kwargs))
+        return function(*args, **kwargs)

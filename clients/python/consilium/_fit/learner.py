@@ -1,0 +1,265 @@
+"""A hospital's part of consilium.fit: the gradient and the metrics of a model, accumulated over micro-batches and ranks."""
+import contextlib, math
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, NamedTuple, Optional
+
+import numpy as np
+import torch
+
+from .. import torchrun
+from .._data.batches import Examples
+from .._model import groupnorm, state
+from . import devices
+from .lightning import Progress
+
+EVALUATION_BATCH = 64  # without a micro_batch
+NAN_LOSS = ("The loss is NaN. If it divides by a count that can be zero, as in a batch without events, let step return (mean, count): such "
+            "a batch then counts as 0. Otherwise look for missing or extreme inputs, or lower the rate.")
+_RESHAPING = ("Alias", "Clone", "Reshape", "Select", "Slice", "Squeeze", "ToCopy", "UnsafeView", "Unsqueeze", "View")
+
+
+class Mean(NamedTuple):
+    """A weighted mean over a batch. Means of several batches combine in proportion to their denominators."""
+    mean: Any
+    denominator: float  # the sum of the weights
+    terms: int  # how many values were averaged
+
+    @classmethod
+    def of(cls, value: Any, examples: int) -> "Mean":
+        """A value is taken as a mean over the examples, unless cross-entropy made it. That divides by the sum of the targets' class
+        weights, in which an ignored target counts as zero, and autograd has saved the sum. A pair (mean, count) names its own
+        denominator."""
+        if isinstance(value, Mean):
+            return value
+        if isinstance(value, tuple) and len(value) == 2:
+            return cls(value[0], _checked_count(value[1]), examples)
+        node = last_operation(value, skipping=("Mean",))
+        if type(node).__name__.startswith("NllLoss") and node._saved_reduction == 1:  # 1 is reduction="mean"
+            return cls(value, float(node._saved_total_weight), node._saved_target.numel())
+        return cls(value, examples, examples)
+
+
+def _checked_count(count: Any) -> float:
+    values = state.array(count).reshape(-1)
+    if len(values) != 1 or not 0 <= values[0] < math.inf:
+        raise SystemExit("in a pair (mean, count), the count is the mean's denominator, and must be one finite number of at least 0")
+    return float(values[0])
+
+
+def last_operation(value: Any, skipping: Sequence[str] = ()) -> Any:
+    """The node of autograd that computed a tensor, apart from changes of shape and type, or None."""
+    return skip_reshaping(getattr(value, "grad_fn", None), skipping)
+
+
+def skip_reshaping(node: Any, skipping: Sequence[str] = ()) -> Any:
+    """A node of autograd, or the first one before it that does more than change a shape or a type."""
+    while node is not None and type(node).__name__.startswith((*_RESHAPING, *skipping)):
+        node = node.next_functions[0][0]
+    return node
+
+
+@contextlib.contextmanager
+def _releasing_activations() -> Iterator[None]:
+    """Frees the tensors that autograd saves within the block, as a backward pass would. A program that keeps its losses, as for the
+    mean of an epoch, would otherwise keep the activations of every batch that is evaluated."""
+    saved: list[torch.Tensor] = []
+
+    def save(tensor: torch.Tensor) -> int:
+        saved.append(tensor.detach())
+        return len(saved) - 1
+
+    try:
+        with torch.autograd.graph.saved_tensors_hooks(save, saved.__getitem__):
+            yield
+    finally:
+        saved.clear()
+
+
+class BatchTotals(NamedTuple):
+    """What is behind the gradient of a hospital's batch."""
+    examples: int
+    denominator: float  # of the loss, for each example
+    has_nan_loss: bool  # at this rank
+
+
+class Evaluation(NamedTuple):
+    tested: int
+    values: dict[str, Any]  # means by name, and perhaps the arrays scores and labels
+    denominators: dict[str, float]  # of each mean, divided by tested
+
+
+class Learner:
+    """A model on its device, with its examples. step and measure take the model and a batch; without measure, the loss is the metric."""
+
+    def __init__(self, model: torch.nn.Module, kinds: dict[str, str], learn: Examples, test: Examples, step: Callable[..., Any],
+                 measure: Optional[Callable[..., Any]] = None, micro_batch: Optional[int] = None,
+                 autocast: Optional[torch.dtype] = None, progress: Optional[Progress] = None) -> None:
+        self.model, self.kinds, self.learn, self.test = model, kinds, learn, test
+        self.micro_batch, self.autocast = micro_batch, autocast
+        self.step, self._measure = step, measure
+        self.progress = progress or Progress()
+        self._device_type = next(model.parameters()).device.type
+        self.rates: dict[str, float] = {}  # factors of the learning rate, by tensor
+        self.has_frozen_statistics = False  # every BatchNorm stays in evaluation mode
+        self._own_optimiser: Any = None
+        self._weights, self._own = self._parameters("weight", "own"), self._parameters("own")
+
+        # from_pretrained returns a model wholly in evaluation mode, which says nothing about its parts.
+        self._always_evaluating = [module for module in model.modules() if model.training and not module.training]
+
+        if (device := next(model.parameters()).device).type != "cpu":
+            self.step, self._measure = devices.MovingOperands(step, device), measure and devices.MovingOperands(measure, device)
+
+    def parameters(self) -> list[Any]:
+        """The trainable parameters of the model and of its loss."""
+        return [value for value in (*self.model.parameters(), *state.adopted(self.model).values()) if value.requires_grad]
+
+    def zero_grad(self) -> None:
+        self.model.zero_grad(set_to_none=True)
+        for value in state.adopted(self.model).values():
+            value.grad = None
+
+    def train_mode(self) -> torch.nn.Module:
+        """Puts the model into training mode, except the modules that the program had put into evaluation mode, and returns it."""
+        self.model.train()
+        for module in self._always_evaluating:
+            module.training = False
+        for module in self.model.modules() if self.has_frozen_statistics else ():
+            if isinstance(module, groupnorm.BatchNorm):
+                module.training = False
+        return self.model
+
+    def precision(self) -> contextlib.AbstractContextManager[Any]:
+        return devices.autocast(self._device_type, self.autocast)
+
+    def loss(self, batch: Any, examples: int = 1) -> Mean:
+        """The loss of a batch of so many examples, in the model's present mode."""
+        with torch.enable_grad(), self.precision():
+            loss = Mean.of(self.step(self.model, batch), examples)
+        if not isinstance(loss.mean, torch.Tensor) or loss.mean.numel() != 1:
+            found = f"has the shape {list(loss.mean.shape)}" if hasattr(loss.mean, "shape") else f"is a {type(loss.mean).__name__}"
+            raise SystemExit(f"the loss {found}: it has to be a tensor with one value, the mean over the batch, or a pair (mean, count)")
+        return loss
+
+    def _test_loss(self, batch: Any, examples: int) -> Mean:
+        """The loss needs a graph even here: Mean.of reads its denominator from it, and a step may differentiate."""
+        try:
+            with _releasing_activations():
+                return self.loss(batch, examples)
+        except RuntimeError as error:
+            if "saved tensor hooks" not in str(error):  # which the transforms of torch.func refuse
+                raise
+        return self.loss(batch, examples)
+
+    def measure(self, batch: Any, examples: int = 1) -> dict[str, Any]:
+        """The metrics of a batch, each a Mean with a float, and perhaps the arrays scores and labels."""
+        if self._measure is None:
+            found = {"loss": self._test_loss(batch, examples)}
+        else:
+            with torch.no_grad(), self.precision():
+                found = self._measure(self.model, batch)
+        if not hasattr(found, "items") or ("scores" in found) != ("labels" in found):
+            raise SystemExit('measure must return {name: mean over the batch}, with both "scores" and "labels" or with neither')
+
+        values: dict[str, Any] = {}
+        for name, value in found.items():
+            if name in ("scores", "labels"):
+                values[name] = np.atleast_1d(state.array(value))
+            else:
+                mean = Mean.of(value, examples)
+                values[name] = mean._replace(mean=float(np.mean(state.array(mean.mean), dtype=float)))
+        return values
+
+    def evaluate(self) -> Evaluation:
+        """Measures the model on all test examples."""
+        self.model.eval()
+        batches = self.test.batches(range(len(self.test)), 0, self.micro_batch or EVALUATION_BATCH)
+        mine = [(len(batch.indices), self.measure(batch.data, len(batch.indices))) for batch in batches]
+        parts = [part for found in torchrun.gather(mine) for part in found]
+
+        result = Evaluation(sum(examples for examples, _ in parts), {}, {})
+        for name in dict.fromkeys(name for _, values in parts for name in values):
+            found = [values[name] for _, values in parts if name in values]
+            if name in ("scores", "labels"):
+                result.values[name] = np.concatenate(found)
+            elif total := sum(part.denominator for part in found):
+                result.values[name] = math.fsum(part.mean * part.denominator for part in found if part.denominator) / total
+                result.denominators[name] = total / result.tested
+        return result
+
+    def backward(self, share: int, seed: int) -> BatchTotals:
+        """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank."""
+        self.train_mode()
+        self.zero_grad()
+        order = sample_order(len(self.learn), seed)
+
+        # The gradient is Σ d·∇mean / Σ d over the batches of all ranks, where d is a batch's denominator. Each rank accumulates with
+        # d/unit, for its first d as unit, and _combine_ranks multiplies by unit/Σ d. The loop repeats only to replace examples that
+        # cannot be read.
+        used, total, unit, has_nan_loss = 0, 0.0, 0.0, False
+        while used < share and len(order):
+            chosen, order = order[:share - used].tolist(), order[share - used:]
+            examples, denominator = 0, 0.0
+            for batch in self.learn.batches(chosen, seed, self.micro_batch):
+                loss = self.loss(batch.data, len(batch.indices))
+                examples, denominator = examples + len(batch.indices), denominator + loss.denominator
+                if loss.denominator:  # otherwise all targets are ignored, and the mean is NaN
+                    unit = unit or loss.denominator  # keeps the gradients within the range of 16-bit floats
+                    (loss.mean * (loss.denominator / unit)).backward()
+                    has_nan_loss |= bool(loss.mean.isnan())
+
+            for rank_examples, rank_denominator in torchrun.gather((examples, denominator)):
+                used, total = used + rank_examples, total + rank_denominator
+
+        self._combine_ranks(unit / total if total else 0)
+        return BatchTotals(used, total / max(used, 1), has_nan_loss)
+
+    def _combine_ranks(self, factor: float) -> None:
+        """Sums the ranks' gradients, each times its factor, and averages their running statistics."""
+        for parameter in self._weights:
+            gradient = torch.zeros_like(parameter) if parameter.grad is None else parameter.grad
+            parameter.grad = gradient.to_dense() if gradient.is_sparse else gradient
+            if factor != 1:
+                parameter.grad *= factor
+            torchrun.add(parameter.grad)
+
+        for value in self._tensors("statistic", "own") if torchrun.COUNT > 1 else ():
+            if value.is_floating_point() and not value.requires_grad:
+                torchrun.add(value)
+                value /= torchrun.COUNT
+
+    def step_own(self, rate: float) -> None:
+        """The hospital's own parameters take no joint step, so Adam's moments for them are kept here from round to round."""
+        if self._own:
+            self._own_optimiser = self._own_optimiser or self._adam(self._own, rate)
+            for group in self._own_optimiser.param_groups:
+                group["lr"] = rate * group["factor"]
+            self._own_optimiser.step()
+
+    def take_local_steps(self, steps: int, share: int, rate: float, seed: int) -> bool:
+        """Returns whether a loss was NaN."""
+        optimiser, has_nan_loss = self._adam(self._weights, rate), False
+        for step in range(steps):
+            has_nan_loss |= self.backward(share, seed + step).has_nan_loss
+            optimiser.step()
+            self.progress.step += 1
+        return has_nan_loss
+
+    def _adam(self, parameters: list[Any], rate: float) -> torch.optim.Optimizer:
+        factors = {id(value): self.rates.get(name, 1.0) for name, value in state.tensors(self.model).items()}
+        groups: dict[float, list[Any]] = {}
+        for value in parameters:
+            groups.setdefault(factors[id(value)], []).append(value)
+        return torch.optim.Adam([{"params": group, "lr": rate * factor, "factor": factor} for factor, group in groups.items()], rate)
+
+    def _tensors(self, *kinds: str) -> list[Any]:
+        """The tensors of some kinds. Tied ones occur once."""
+        return list({id(value): value for name, value in state.tensors(self.model).items() if self.kinds[name] in kinds}.values())
+
+    def _parameters(self, *kinds: str) -> list[Any]:
+        return [value for value in self._tensors(*kinds) if value.requires_grad]
+
+
+def sample_order(examples: int, seed: int) -> np.ndarray:
+    """The order in which a batch takes examples. It is the same at all ranks, and after a restart."""
+    return np.random.default_rng(seed).permutation(examples)
