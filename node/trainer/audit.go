@@ -88,7 +88,8 @@ func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []string 
 	if err != nil {
 		return []string{programcheck.Unchecked + "the metrics describe the joint model, because the client failed or took too long in a trial."}
 	}
-	return model.printableFaults()
+	faults, _ := model.printableFaults()
+	return faults
 }
 
 // reinspect starts a packed program at a hospital, refuses one that could not train there, and learns what the file does not record.
@@ -134,7 +135,7 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst 
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
 	again := *b
 	if !isFirst && Inspect(ctx, cfg.renamedForTrial(0), &again, s) == nil {
-		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !programcheck.IsCertain(fault) })
+		faults = again.certainFaults
 	}
 	if again.classWeights != b.classWeights && cfg.table == nil { // with a table, auditRows finds that and more
 		return append(faults, faultOfOwnClassWeights)

@@ -39,8 +39,8 @@ func TestAPackedProgramGetsOnlyItsOwnCorrections(t *testing.T) {
 func TestTheLibraryKnowsTheSameCorrections(t *testing.T) {
 	s, err := packPython(t, "numpy", `
 import consilium, numpy as np
-from consilium import corrections
-assert all(corrections.request(consilium.start(), name) for name in corrections.ALL)
+from consilium._node import corrections, launch
+assert all(corrections.request(launch.start(), name) for name in corrections.ALL)
 list(consilium.rounds([("w", np.zeros(1, "f4"))]))
 `, Config{})
 	require.NoError(t, err)

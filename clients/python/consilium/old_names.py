@@ -71,6 +71,13 @@ _UNTIL_0_15 = {
 }
 RENAMED = _UNTIL_0_4 | _UNTIL_0_15
 
+# The names that a module has lost, each with the module that has it now.
+_MOVED = {
+    "_checks.pooling": {"answer_fingerprints": "_fit.fingerprints"},
+    "_fit.lightning": {"NOTE": "_node.findings"},
+    "_model.state": {"TYPES": "_node.arrays", "array": "_node.arrays", "stored_type": "_node.arrays"},
+}
+
 
 class Finder:
     """An import hook that answers an old name with the renamed module itself, so that both names share one state."""
@@ -86,4 +93,7 @@ class Finder:
         return None
 
     def exec_module(self, placeholder: types.ModuleType) -> None:
-        sys.modules[placeholder.__name__] = importlib.import_module("consilium." + RENAMED[placeholder.__name__.rpartition(".")[2]])
+        renamed = RENAMED[placeholder.__name__.rpartition(".")[2]]
+        module = sys.modules[placeholder.__name__] = importlib.import_module("consilium." + renamed)
+        for name, home in _MOVED.get(renamed, {}).items():
+            setattr(module, name, getattr(importlib.import_module("consilium." + home), name))

@@ -98,7 +98,7 @@ class ClippedSums(unittest.TestCase):
     def test_a_table_without_complete_rows_sums_to_zero(self):
         private_round = {"private": dict(sample=[0], clip=CLIP, metrics=["loss"])}
         for rows, marks in [("x,y\n", ""), ("x,y\n,no\n0.5,\n", "01")]:
-            with mock.patch("consilium.fit_checks.choose_metrics", return_value=(["loss"], False, 0)):
+            with mock.patch("consilium._checks.pooling.choose_metrics", return_value=(["loss"], False, 0)):
                 (_, update), _ = run(lambda: consilium.fit(nn.Linear(1, 1), inputs="x", outcome="y"), [private_round], rows, test=marks,
                                      levels={"y": ["no", "yes"]}, ranges={"x": [0, 1]})
             self.assertEqual((list(update["values"]), update["tested"]), ([0, 0], 0))
@@ -114,7 +114,7 @@ class ClippedSums(unittest.TestCase):
                                           (77, dict(step=step), SystemExit(1))]:
             x = X.clone()
             x[PATIENTS.index(18)] = value
-            with mock.patch("consilium.fit_checks.find_faults", return_value=[]):
+            with mock.patch("consilium._checks.pooling.find_faults", return_value=[]):
                 _, update = clipped(network(), x=x, **arguments)
             np.testing.assert_allclose(update["values"][:-10], want, atol=1e-5)
             self.assertEqual(update["skipped"], 1)

@@ -13,7 +13,9 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium, mock_gpu
-from consilium import corrections, data_patients, fit_groupnorm, flower, model_loss, training
+from consilium import corrections, data_patients, fit_groupnorm, flower, model_loss
+from consilium._node import channel, launch
+from consilium._node.notes import noted
 
 RANDOM = np.random.RandomState(0)
 MARKER = RANDOM.uniform(-1, 1, 60).round(3)
@@ -29,8 +31,8 @@ def run(program, rounds=({},), rows="", planned=200, **start):
     frames, rounds = [], list(rounds)
     start.setdefault("corrections", corrections.ALL if start.get("inspect", True) else ())
 
-    def read():
-        if training._study is None:
+    def read(is_first=False):
+        if is_first:
             return dict(seed=0, parties=1, rounds=planned, kinds=True, inspect=True, takes_options=True, settings={}) | start, rows.encode()
         if not rounds:
             raise SystemExit(0)
@@ -44,7 +46,9 @@ def run(program, rounds=({},), rows="", planned=200, **start):
 
     data_patients.patients_of_rows.cache_clear()
     torch.manual_seed(0)
-    with mock.patch.multiple(training, _study=None, _read_frame=read, _write_frame=write), contextlib.redirect_stderr(io.StringIO()) as log:
+    noted.__init__()
+    launch._frame = None
+    with mock.patch.multiple(channel, _read_frame=read, write_frame=write), contextlib.redirect_stderr(io.StringIO()) as log:
         try:
             program()
         except SystemExit as end:
@@ -256,10 +260,9 @@ class GeneralForm(unittest.TestCase):
             found.update(consilium.pooled("marker", "ill"))
             consilium.fit(line(), inputs="marker", outcome="ill")
 
-        with mock.patch.object(training, "pooled_variables", []):
-            (packed,), _ = run(program, [], pooled=stored, **TABLE)
-            for name, cause in ("size", "not asked for when the program was packed"), ("weight", "neither a number nor a category"):
-                self.assertRaisesRegex(SystemExit, cause, run, lambda: consilium.pooled(name), pooled=stored, **TABLE)
+        (packed,), _ = run(program, [], pooled=stored, **TABLE)
+        for name, cause in ("size", "not asked for when the program was packed"), ("weight", "neither a number nor a category"):
+            self.assertRaisesRegex(SystemExit, cause, run, lambda: consilium.pooled(name), pooled=stored, **TABLE)
         self.assertEqual((packed["pooled"][:2], found["marker"].sd, found["ill"].counts), (["marker", "ill"], 0.5, (30, 10)))
 
         with tempfile.TemporaryDirectory() as folder:

@@ -1,7 +1,8 @@
 // Package programcheck classifies the sentences in which the checks of a training program report what they have found.
 //
 // Packed programs and homes store these sentences as plain text. The kind of finding that voids a study's differential privacy ends
-// with a code. The other kinds only decide who reads a sentence, and are recognised by fixed phrases.
+// with a code. Notes and inconclusive checks have fixed beginnings, which this package gives to a [Finding]. Only the sentences of a
+// library or a program that sends no kinds are classified by their own words.
 package programcheck
 
 import (
@@ -9,7 +10,7 @@ import (
 	"strings"
 )
 
-// Beginnings of findings. The Python library writes Unverified and Note itself.
+// Beginnings of findings.
 const (
 	// A member that still runs 0.9.0 knows no code, and would miss a void epsilon if these two were reworded.
 	MixedGradients = "One patient's gradient depends on the other rows of the hospital's table, "
@@ -60,8 +61,8 @@ func IsInconclusive(text string) bool {
 	return strings.HasPrefix(text, Unchecked) || strings.HasPrefix(text, Unverified)
 }
 
-// IsCertain reports whether a finding at one hospital holds for the whole study. The others, such as a gradient of zero, may be due to
-// that hospital's few rows.
+// IsCertain reports whether a finding without a kind holds for the whole study. The others, such as a gradient of zero, may be due to
+// one hospital's few rows.
 func IsCertain(text string) bool {
 	differs := strings.Contains(text, "will differ from the pooled one") || strings.Contains(text, "differs from the pooled one")
 	return differs && !IsInconclusive(text)

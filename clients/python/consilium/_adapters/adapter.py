@@ -5,18 +5,20 @@ from typing import Any
 
 import numpy as np
 
-from .. import training
 from .._checks import client_metrics
-from .._model import state
+from .._node import findings
+from .._node.arrays import array
+from .._node.rounds import rounds as node_rounds
 
-GUESSED = ("For the author: a list of arrays does not say which are weights. Those at the positions %s look like the running statistics of "
-           "a BatchNorm, so they are averaged without the joint optimiser's momentum.")
+GUESSED = findings.note(
+    "a list of arrays does not say which are weights. Those at the positions %s look like the running statistics of a BatchNorm, so "
+    "they are averaged without the joint optimiser's momentum.")
 MAX_LISTED = 8
 
 
 def rounds(model: dict[str, Any], metrics: list[str], kinds: dict[str, str]) -> Iterator[Any]:
     """consilium.rounds for a client. kinds is empty unless the model is a PyTorch module."""
-    faults = []
+    faults: list[str] = []
     if not kinds:
         kinds = dict.fromkeys(statistics(model), "statistic")
         if kinds and "0" in model:
@@ -24,7 +26,7 @@ def rounds(model: dict[str, Any], metrics: list[str], kinds: dict[str, str]) -> 
 
     if os.environ.get("CONSILIUM_TRY_METRICS"):  # the node starts such a trial only for its findings
         faults += yield from client_metrics.try_metrics(model, metrics, kinds)
-    yield from training.rounds(model.items(), metrics, kinds, faults=faults, tries_metrics=bool(metrics))
+    yield from node_rounds(model.items(), metrics, kinds, tries_metrics=bool(metrics), **findings.describe(faults))
 
 
 def statistics(model: dict[str, Any]) -> list[str]:
@@ -33,7 +35,7 @@ def statistics(model: dict[str, Any]) -> list[str]:
     if names != [str(i) for i in range(len(names))]:
         return [name for name in names if re.search(r"moving_(mean|variance)\b|\bbatch_stats\b", name)]
 
-    arrays = [state.array(values) for values in model.values()]
+    arrays = [array(values) for values in model.values()]
     found: list[str] = []
     for i in range(1, len(arrays)):
         if _is_variance(arrays, i) and names[i - 1] not in found:

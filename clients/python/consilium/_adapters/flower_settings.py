@@ -4,14 +4,15 @@ from collections.abc import Iterator
 from typing import Any
 
 from .._node import corrections
+from .._node.start import Start
 
 PROJECT = "pyproject.toml"
 
 
-def read(study: dict[str, Any]) -> tuple[dict[str, Any], dict[str, Any], dict[str, Any]]:
+def read(study: Start) -> tuple[dict[str, Any], dict[str, Any], dict[str, Any]]:
     """Returns run_config, node_config, and the config that a strategy would send. The study's settings override the app's."""
-    run = dict(study["settings"])
-    node = {"partition-id": study["number"] - 1, "num-partitions": study["parties"], **run.pop("node", {})}
+    run = dict(study.settings)
+    node = {"partition-id": study.number - 1, "num-partitions": study.parties, **run.pop("node", {})}
     sent = run.pop("config", {})
 
     def below(prefix: str) -> dict[str, Any]:

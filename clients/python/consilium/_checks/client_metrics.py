@@ -9,8 +9,8 @@ from typing import Any
 
 import numpy as np
 
-from .. import training
-from .._model import state
+from .._node import seeds
+from .._node.arrays import array
 
 IGNORES_MODEL = ("The metric %s ignores the model that the client receives, or is measured after its local training, so it does not "
                  "describe the joint model. Load the received model and measure it before training, or leave the metric out of --metrics.")
@@ -23,7 +23,7 @@ Model = dict[str, np.ndarray]
 
 
 class _Trial:
-    """Takes the place of a training.Task, and keeps the answer."""
+    """Takes the place of a Task, and keeps the answer."""
     evaluate = True
 
     def __init__(self, number: int, model: Model, train: bool) -> None:
@@ -45,7 +45,7 @@ class _Trial:
 def try_metrics(model: Mapping[str, Any], metrics: list[str], kinds: dict[str, str]) -> Generator[_Trial, None, list[str]]:
     """Yields tasks for the client, and returns sentences for its author."""
     def play(number: int, received: Model, train: bool = False) -> Generator[_Trial, None, _Trial]:
-        training._seed_from_entropy(0)
+        seeds.seed_from_entropy(0)
         task = _Trial(number, received, train)
         yield task
         return task
@@ -85,7 +85,7 @@ def _is_flat(name: str, values: list[float], needs_all: bool) -> bool:
 
 
 def _copy(model: Mapping[str, Any]) -> Model:
-    return {name: np.array(state.array(values)) for name, values in model.items()}
+    return {name: np.array(array(values)) for name, values in model.items()}
 
 
 def _scale(model: Model, factor: float, kinds: dict[str, str]) -> Model:

@@ -5,19 +5,20 @@ from typing import Any, Optional
 import torch
 
 from .._data.batches import Examples
-from .._fit.learner import Learner, Mean
+from .._fit.learner import Learner, Mean, sample_readable
 from .._model import state
-from .pooling import MAX_EXAMPLES, sample_readable
+from .._node import findings
+from .pooling import MAX_EXAMPLES
 
 BATCHES = 4
 MODELS = 3  # the untrained one, and random neighbours: F1 is 0 in every batch of a model that never predicts the event
 MAX_NAMED = 5
 
-# The node recognises the words "differs from the pooled one", and reports such a fault from any hospital of a demo.
-NO_MEAN = ("The metric %s is not a mean over the examples, so its figure is an average over batches, and differs from the pooled one. "
-           'Return "scores" and "labels" for the AUC or a confusion matrix, and (mean, count) for a ratio such as precision. For F1 or '
-           "RMSE, return the means from which it follows.")
-UNVERIFIED = "It could not be verified that the metrics are means over the examples, because measure raised %s on parts of a batch."
+NO_MEAN = findings.differs(
+    "The metric %s is not a mean over the examples, so its figure is an average over batches, and differs from the pooled one. "
+    'Return "scores" and "labels" for the AUC or a confusion matrix, and (mean, count) for a ratio such as precision. For F1 or '
+    "RMSE, return the means from which it follows.")
+UNVERIFIED = findings.unverified("the metrics are means over the examples", "measure raised %s on parts of a batch.")
 
 
 def find_faults(learner: Learner) -> list[str]:

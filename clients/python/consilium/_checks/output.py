@@ -9,12 +9,10 @@ from typing import Any
 
 import torch
 
-from .. import training
-from .._fit.learner import Learner, last_operation
+from .._fit.learner import Learner, last_operation, sample_readable
 from .._fit.short_form import Supervised, ends_in_probabilities
 from .._model import state
-from .._node import corrections
-from .pooling import sample_readable
+from .._node import corrections, launch
 
 WARM_UP = 3  # passes, after which TorchScript has replaced its operations by one node
 NOISE = (0.1, 1.0, 1.0, 10.0) * 4  # standard deviations, one for each random model
@@ -47,7 +45,7 @@ def find_probabilities(learner: Learner, supervised: Supervised) -> None:
     for is_training, correction in corrections.PROBABILITIES.items():
         learner.train_mode() if is_training else learner.model.eval()
         with state.unchanged(learner.model), contextlib.suppress(Exception):  # the other checks report a model that fails
-            if _hides_probabilities(learner.model, forward) and corrections.request(training.start(), correction):
+            if _hides_probabilities(learner.model, forward) and corrections.request(launch.start(), correction):
                 supervised.is_probability[is_training] = True
 
 

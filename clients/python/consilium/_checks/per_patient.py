@@ -9,10 +9,10 @@ from typing import Any, Optional
 import numpy as np
 import torch
 
-from .. import training
 from .._fit.dpsgd import Clipper, Part, indices_by_patient
 from .._fit.learner import Learner
-from .._model import state
+from .._node import seeds
+from .._node.arrays import array
 
 MIN_PATIENTS = 8
 MAX_PATIENTS = 128  # who are tried until one has a gradient
@@ -77,7 +77,7 @@ class _Trial:
     def _gradient(self, parts: list[Part]) -> torch.Tensor:
         """With the same random numbers at every call."""
         self._learner.train_mode()
-        training._seed_from_entropy(0)
+        seeds.seed_from_entropy(0)
         return self._clipper.flatten(self._clipper.gradient(copy.deepcopy(parts)))  # a step may change its batch
 
     def _norm_of_batch(self, patients: list[list[int]]) -> float:
@@ -107,5 +107,5 @@ class _Trial:
 
 def _checksums(modules: Sequence[torch.nn.Module]) -> dict[Any, int]:
     """Of all parameters and buffers, also the non-persistent ones. A frozen body may be too large to copy."""
-    return {(i, name): zlib.crc32(np.ascontiguousarray(state.array(value.to_dense())).reshape(-1).view(np.uint8).data)
+    return {(i, name): zlib.crc32(np.ascontiguousarray(array(value.to_dense())).reshape(-1).view(np.uint8).data)
             for i, module in enumerate(modules) for name, value in itertools.chain(module.named_parameters(), module.named_buffers())}

@@ -7,8 +7,8 @@ from typing import Any, Optional
 import torch
 
 from .._fit import loop_optimiser, loop_schedule
-from .._fit.lightning import NOTE
-from .._fit.loop import Loop, ONE_MODEL
+from .._fit.loop import ONE_MODEL, Loop
+from .._node import findings
 from .._node.refusal import CannotHonour
 
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
@@ -27,8 +27,9 @@ def find_faults(model: torch.nn.Module, loop: Optional[Loop]) -> list[str]:
 
         for later in following:
             if not loop:
-                return [*faults, f"{NOTE}line {later.lineno} of {file} and those after it never run, because this call of consilium.fit "
-                        "does not return. Pass it epochs=, and it returns with the trained model."]
+                return [*faults, findings.note(
+                    f"line {later.lineno} of {file} and those after it never run, because this call of consilium.fit "
+                    "does not return. Pass it epochs=, and it returns with the trained model.")]
             if any(isinstance(node, ast.Call) and ast.unparse(node.func) == "consilium.fit" for node in ast.walk(later)):
                 raise CannotHonour(f"a second call, in line {later.lineno} of {file}", ONE_MODEL)
     return faults
@@ -50,11 +51,12 @@ def _describe_unused(model: torch.nn.Module, loop: Optional[Loop]) -> Iterator[s
     for value in gc.get_objects():
         if is_of_model(value) and value not in used:
             settings = _format_settings(value.param_groups[0], "lr momentum weight_decay")
-            yield (f"{NOTE}the script's optimiser {type(value).__name__} is not used, and nor are its choice of parameters and its "
-                   f"settings{settings}. Pass consilium.fit optimizer= and epochs=.")
+            yield findings.note(
+                f"the script's optimiser {type(value).__name__} is not used, and nor are its choice of parameters and its "
+                f"settings{settings}. Pass consilium.fit optimizer= and epochs=.")
         elif loop_schedule.is_scheduler(value) and is_of_model(getattr(value, "optimizer", None)) and value not in used:
             settings = _format_settings(vars(value), "step_size gamma T_max T_0 factor patience total_steps")
-            yield f"{NOTE}the script's scheduler {type(value).__name__} is not used{settings}. Pass consilium.fit scheduler=."
+            yield findings.note(f"the script's scheduler {type(value).__name__} is not used{settings}. Pass consilium.fit scheduler=.")
 
 
 def _format_settings(settings: dict[str, Any], names: str) -> str:

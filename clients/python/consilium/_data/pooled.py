@@ -3,6 +3,7 @@ import dataclasses, math, os
 from typing import Any, Union
 
 from .._model import file
+from .._node.notes import noted
 
 
 @dataclasses.dataclass(frozen=True)
@@ -36,15 +37,15 @@ def pooled(*names: str, results: Union[str, os.PathLike, None] = None) -> dict[s
     if results is not None:
         known, lack = file.preprocessing(results).get("pooled", {}), f"the model in {results} was trained without them"
     else:
-        from .. import training  # only here, since importing it may take over standard output
-        study = training.start()
-        known, lack = study.get("pooled", {}), "they were not asked for when the program was packed: call consilium.pooled before fit"
-        if not study["rows"]:
+        from .._node import launch  # only here, since importing it may take over standard output
+        study = launch.start()
+        known, lack = study.pooled, "they were not asked for when the program was packed: call consilium.pooled before fit"
+        if not study.rows:
             raise SystemExit("the program gets no table: name a table or a folder of images, and in a study its dictionary")
         for name in names:
-            if name not in study.get("levels", {}) and name not in study.get("ranges", {}):
+            if name not in study.levels and name not in study.ranges:
                 raise SystemExit(f"variable {name!r} is neither a number nor a category of the table, so consilium.pooled cannot sum it")
-        training.pooled_variables.extend(name for name in dict.fromkeys(names) if name not in training.pooled_variables)
+        noted.pooled_variables.extend(name for name in dict.fromkeys(names) if name not in noted.pooled_variables)
 
     for name in names:
         if name not in known:

@@ -4,6 +4,9 @@ from typing import Any
 
 import numpy as np
 
+from .._node.notes import noted
+from .._node.start import Start
+
 MAX_COLUMNS = 5000  # of all scalers, whose summaries have to fit the header of a frame
 MAX_VALUE = 1e20
 
@@ -106,17 +109,17 @@ def _column_names(X: Any) -> list[str]:
 
 def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
     """Announces a fit to the node, and returns the joint figures of its columns, or stand-ins."""
-    from .. import training  # only here, since importing it may take over standard output
+    from .._node import launch  # only here, since importing it may take over standard output
     if multiprocessing.parent_process():
         raise SystemExit("consilium.StandardScaler is fitted in a worker process: fit it in the main one, without n_jobs")
-    study = training.first_frame()
-    if not study.get("pools_scalers"):
+    study = Start.of(launch.first_frame())
+    if not study.pools_scalers:
         raise SystemExit("consilium.StandardScaler needs hospital-node 0.15.0 or later: upgrade the node")
-    if study.get("is_described"):
+    if noted.is_described:
         raise SystemExit("consilium.StandardScaler is fitted after the training has begun, when the hospitals can no longer sum its "
                          "figures: fit it above consilium.fit or run, and call only scaler.transform from there on")
 
-    fits = study.setdefault("scaler_inputs", [])
+    fits = noted.scaler_inputs
     if len(names) + sum(len(fit["columns"]) for fit in fits) > MAX_COLUMNS:
         raise SystemExit(f"consilium.StandardScaler takes at most {MAX_COLUMNS} columns in all: scale the others by fixed numbers")
     if len(huge := np.flatnonzero((np.abs(x) > MAX_VALUE).any(0))):
@@ -129,7 +132,7 @@ def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
         own.append(_summarise(name, values))
     fits.append({"columns": own, "rows": len(x), "digest": digest.hexdigest()})
 
-    joint = study.get("scalers", [])[len(fits) - 1:]
+    joint = study.scalers[len(fits) - 1:]
     if joint and len(joint[0]) == len(own):  # the node refuses other columns before any round
         return joint[0]
     # The checks need inputs of a realistic size, but would take exact figures for a scaler of the hospital's own.

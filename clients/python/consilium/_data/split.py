@@ -6,8 +6,8 @@ from typing import Any
 import numpy as np
 import torch
 
-from .. import training
-from .._model import state
+from .._node import seeds
+from .._node.arrays import array
 
 # These bound the examples that are read. The digest of a Dataset that is read whole does not depend on its order.
 _MIN_EXAMPLES, _MAX_EXAMPLES, _MAX_BYTES = 8, 10_000, 32 << 20
@@ -27,7 +27,7 @@ def digest(data: Any) -> str:
 
 
 def _read(data: Any, index: int) -> bytes:
-    training._seed(0)
+    seeds.seed(0)
     try:
         return _numbers(data[index])
     except Exception:  # the training reports examples that cannot be read
@@ -41,5 +41,5 @@ def _numbers(item: Any) -> bytes:
     if not isinstance(item, (torch.Tensor, np.ndarray, np.number, int, float)):
         return b""
 
-    values = state.array(item)
+    values = array(item)
     return values.tobytes() if values.dtype.kind in "biuf" else b""

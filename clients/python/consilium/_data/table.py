@@ -1,11 +1,12 @@
 """Turns the rows of a hospital's table into the examples that the short form of consilium.fit learns from."""
 import math
 from collections.abc import Sequence
-from typing import Any, Optional
+from typing import Optional
 
 import torch
 
 from .._node import corrections
+from .._node.start import Start
 from .images import Reader
 from .pooled import pooled
 
@@ -18,18 +19,18 @@ class Table:
     With indicates_missing, a missing number is 0 on its scale, and each number is followed by an indicator, which is then 1. Each
     category has a last level for a missing value. Both are there whether or not a value is missing, so the shape is the same everywhere."""
 
-    def __init__(self, study: dict[str, Any], cells: dict[str, list[str]], inputs: Sequence[str], outcome: str,
+    def __init__(self, study: Start, cells: dict[str, list[str]], inputs: Sequence[str], outcome: str,
                  indicates_missing: bool = False) -> None:
         for name in (*inputs, outcome):
             if name not in cells:
                 raise SystemExit(f"the table has no variable {name!r}; it has {', '.join(cells)}" if cells else
                                  "the program gets no table: name a table or a folder of images, and in a study its dictionary")
 
-        self._cells, self._levels, self._ranges = cells, study.get("levels", {}), study.get("ranges", {})
+        self._cells, self._levels, self._ranges = cells, study.levels, study.ranges
         self.inputs, self._outcome, self._indicates_missing = inputs, outcome, indicates_missing
         # The file variables whose DICOM files are scaled to [0, 1], like the pictures among which they may stand.
-        self._unit_scale = study.get("unit_scale", ())
-        self._files = [name for name in inputs if name in study.get("files", ())]
+        self._unit_scale = study.unit_scale
+        self._files = [name for name in inputs if name in study.files]
         # The loop raises for the first variable that is no file, category or number.
         for name in {*inputs, outcome} - {*self._files, *self._levels, *self._ranges}:
             raise SystemExit(f"variable {name!r} is neither a number nor a category, and cannot be learnt from or predicted: "
@@ -42,7 +43,7 @@ class Table:
         self.classes: list[str] = self._levels.get(outcome, [])  # none for a number
         self._labels = {level: torch.tensor(i) for i, level in enumerate(["", *self.classes], -1)}  # a new patient has no outcome yet
 
-    def standardise(self, study: dict[str, Any]) -> None:
+    def standardise(self, study: Start) -> None:
         """Asks for the pooled statistics of the numeric variables. A constant one is only centred."""
         numbers = [name for name in self.inputs if name in self._ranges and name != self._outcome]
         if self.scales_outcome() and corrections.request(study, corrections.STANDARDISED_OUTCOME):

@@ -6,6 +6,7 @@ from typing import Any, Optional, Union
 import torch
 
 from .._data import loaders
+from .._node.start import Start
 
 OLD_NODE = "this consilium.fit needs hospital-node 0.4.0 or later: upgrade the node"
 
@@ -83,15 +84,15 @@ class Arguments:
         if self.missing and self.inputs is None:
             raise TypeError('missing="indicator" needs inputs and outcome: in a Dataset, fill in missing values yourself')
 
-    def check_node(self, study: dict[str, Any]) -> None:
-        """Exits if the node would ignore an argument. study is its first frame, which says what it knows."""
-        if not study.get("kinds"):
+    def check_node(self, study: Start) -> None:
+        """Exits if the node would ignore an argument."""
+        if not study.kinds:
             raise SystemExit(OLD_NODE)
-        if (self.standardise or self.rates) and not study.get("takes_options"):
+        if (self.standardise or self.rates) and not study.takes_options:
             raise SystemExit("standardise and rates need hospital-node 0.7.0 or later: upgrade the node")
-        if self.alone and not study.get("trains_alone"):
+        if self.alone and not study.trains_alone:
             raise SystemExit("alone needs hospital-node 0.8.0 or later: upgrade the node")
-        if self.missing and not study.get("indicates_missing"):
+        if self.missing and not study.indicates_missing:
             raise SystemExit("missing needs hospital-node 0.9.0 or later: upgrade the node")
-        if self.replaces_loop and not study.get("takes_loop"):
+        if self.replaces_loop and not study.takes_loop:
             raise SystemExit("a DataLoader, optimizer, scheduler and epochs need hospital-node 0.15.0 or later: upgrade the node")

@@ -6,10 +6,11 @@ from typing import Any, Optional
 import numpy as np
 import torch
 
-from .. import torchrun, training
-from .._checks import pooling
+from .. import torchrun
 from .._model import state
-from .learner import EVALUATION_BATCH, Learner, Mean, last_operation
+from .._node import launch
+from .._node.arrays import array
+from .learner import EVALUATION_BATCH, Learner, Mean, last_operation, sample_readable
 from .short_form import Supervised
 
 # A hospital gives figures of an outcome only if so many of its values differ from the commonest one. Any two hospitals then have
@@ -37,7 +38,7 @@ class Constant:
         if not len(examples):
             return ""
 
-        indices = pooling.sample_readable(examples, min(learner.micro_batch or 2, examples.max_batch or 2, 2))
+        indices = sample_readable(examples, min(learner.micro_batch or 2, examples.max_batch or 2, 2))
         batch = examples.load(indices, 0)
         learner.model.eval()
         metrics = learner.measure(batch, len(indices))
@@ -45,7 +46,7 @@ class Constant:
         try:
             loss = learner.loss(batch, len(indices)).mean
             is_metric = self._reports_loss or "loss" in metrics and math.isclose(metrics["loss"].mean, loss.item(), rel_tol=1e-4)
-            if is_metric and not training.start().get("as_earlier"):
+            if is_metric and not launch.start().as_earlier:
                 self.outputs = self._count_outputs(batch, len(indices), metrics)
             if "labels" in metrics and _is_plain_cross_entropy(loss, metrics["labels"].size):
                 return "cross-entropy" if is_metric else "unweighted"
@@ -182,7 +183,7 @@ class Constant:
 
 def _targets_of(pairs: list[tuple[Any, Any]]) -> np.ndarray:
     """A row for each example."""
-    return np.concatenate([state.array(target).reshape(len(target), -1) for _, target in pairs])
+    return np.concatenate([array(target).reshape(len(target), -1) for _, target in pairs])
 
 
 def _has_uncommon_targets(pairs: list[tuple[Any, Any]]) -> bool:

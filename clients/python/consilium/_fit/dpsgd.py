@@ -10,9 +10,12 @@ from typing import Any, NamedTuple, Optional, Union
 import numpy as np
 import torch
 
-from .. import torchrun, training
+from .. import torchrun
 from .._data.batches import Examples
 from .._model import state
+from .._node import launch
+from .._node.arrays import array
+from .._node.task import Task, auc
 from .learner import Learner, Mean, last_operation
 
 MAX_VMAP_EXAMPLES = 64  # examples whose gradients torch.func computes at once, without a micro_batch
@@ -53,7 +56,7 @@ class Clipper:
         knows_patients = learner.learn.patients is not None and learner.test.patients is not None
         self.description: dict[str, Any] = {"per_patient": "yes" if knows_patients else "unknown patients", "tied": self._tied}
 
-    def answer(self, task: training.Task) -> None:
+    def answer(self, task: Task) -> None:
         """Sends the sum over the node's sample, and each test patient's metrics, as far as the task asks for either."""
         request, failures = task.private, self._failures
         rows, own = self.measure(request["metrics"], task.entropy) if task.evaluate else (np.zeros((0, 0)), {})
@@ -69,7 +72,7 @@ class Clipper:
         for found in self._gradients([self._learn[p] for p in sample[torchrun.RANK::torchrun.COUNT] if p in self._learn], seed):
             if skipped := total.add(found) if isinstance(found, Gradient) else total.add_rows(found):
                 self._log_failure("the gradient is not finite", skipped)
-        return functools.reduce(np.add, torchrun.gather(state.array(total.values)))
+        return functools.reduce(np.add, torchrun.gather(array(total.values)))
 
     def _gradients(self, patients: list[list[int]], seed: int) -> Iterator[Union[Gradient, torch.Tensor]]:
         """The patients' gradients, singly or as the rows of a matrix. Patients wait until enough of them with batches of one form can go
@@ -304,7 +307,7 @@ def _combine(parts: list[dict[str, Any]]) -> dict[str, Any]:
         elif total := sum(part.denominator for part in found):
             patient[name] = sum(part.mean * part.denominator for part in found if part.denominator) / total
 
-    if "scores" in patient and training.start().get("confusion") and len(patient["labels"]):
+    if "scores" in patient and launch.start().confusion and len(patient["labels"]):
         labels = patient["labels"].reshape(-1)
         # A negative label stands for an unknown outcome.
         if (known := labels >= 0).any():
@@ -314,15 +317,15 @@ def _combine(parts: list[dict[str, Any]]) -> dict[str, Any]:
 
 def _own_metrics(patients: list[dict[str, Any]]) -> dict[str, float]:
     """The means over the patients, and the AUC of each binary outcome over their examples."""
-    study, found = training.start(), {}
-    for name in study.get("metrics", []):
+    study, found = launch.start(), {}
+    for name in study.metrics:
         if values := [patient[name] for patient in patients if math.isfinite(patient.get(name, math.nan))]:
             found[name] = sum(values) / len(values)
 
-    if study.get("scores") and (scored := [patient for patient in patients if len(patient.get("scores", ()))]):
+    if study.scores and (scored := [patient for patient in patients if len(patient.get("scores", ()))]):
         with contextlib.suppress(ValueError, IndexError):  # shapes that differ between patients
             scores, labels = (np.concatenate([p[name].reshape(len(p[name]), -1) for p in scored]) for name in ("scores", "labels"))
             outcomes = labels.shape[1]
             for k in range(outcomes):  # of one outcome, the last column has the probability of label 1
-                found[f"auc_{k + 1}" if outcomes > 1 else "auc"] = training._auc(scores[:, k - outcomes], labels[:, k])
+                found[f"auc_{k + 1}" if outcomes > 1 else "auc"] = auc(scores[:, k - outcomes], labels[:, k])
     return found

@@ -9,6 +9,7 @@ import torch
 from .. import torchrun
 from .._data.batches import Examples
 from .._model import groupnorm, state
+from .._node.arrays import array
 from . import devices
 from .lightning import Progress
 
@@ -40,7 +41,7 @@ class Mean(NamedTuple):
 
 
 def _checked_count(count: Any) -> float:
-    values = state.array(count).reshape(-1)
+    values = array(count).reshape(-1)
     if len(values) != 1 or not 0 <= values[0] < math.inf:
         raise SystemExit("in a pair (mean, count), the count is the mean's denominator, and must be one finite number of at least 0")
     return float(values[0])
@@ -164,10 +165,10 @@ class Learner:
         values: dict[str, Any] = {}
         for name, value in found.items():
             if name in ("scores", "labels"):
-                values[name] = np.atleast_1d(state.array(value))
+                values[name] = np.atleast_1d(array(value))
             else:
                 mean = Mean.of(value, examples)
-                values[name] = mean._replace(mean=float(np.mean(state.array(mean.mean), dtype=float)))
+                values[name] = mean._replace(mean=float(np.mean(array(mean.mean), dtype=float)))
         return values
 
     def evaluate(self) -> Evaluation:
@@ -263,3 +264,16 @@ class Learner:
 def sample_order(examples: int, seed: int) -> np.ndarray:
     """The order in which a batch takes examples. It is the same at all ranks, and after a restart."""
     return np.random.default_rng(seed).permutation(examples)
+
+
+def sample_readable(examples: Examples, count: int) -> list[int]:
+    """So many examples that can be read, or all of them."""
+    order, found = sample_order(len(examples), 0).tolist(), list[int]()
+    while order and len(found) < count:
+        chosen, order = order[:count - len(found)], order[count - len(found):]
+        for indices in torchrun.gather([i for batch in examples.batches(chosen, 0, 1) for i in batch.indices]):
+            found += indices
+
+    if not found:
+        raise SystemExit("there are no examples to learn from")
+    return found

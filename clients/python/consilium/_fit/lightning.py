@@ -6,10 +6,9 @@ from typing import Any
 import torch
 
 from .._model.lightning_hooks import defines
+from .._node import findings
 from .._node.refusal import CannotHonour
 from . import loop_schedule
-
-NOTE = "For the author: "  # the node shows a finding that begins so, and does not pack it
 
 
 class Progress:
@@ -51,18 +50,21 @@ class Progress:
 
 def describe_ignored(model: torch.nn.Module, has_measure: bool, has_optimiser: bool, has_loader: bool) -> list[str]:
     """Notes on the module's optimiser, loader and evaluation, with what takes their place."""
-    notes = []
+    notes: list[str] = []
     if defines(model, "configure_optimizers") and not has_optimiser:
-        notes.append(f"{NOTE}configure_optimizers is ignored, and the study's flags decide on the steps. To train with the module's "
-                     "optimiser and scheduler, pass consilium.fit epochs=.")
+        notes.append(findings.note(
+            "configure_optimizers is ignored, and the study's flags decide on the steps. To train with the module's "
+            "optimiser and scheduler, pass consilium.fit epochs=."))
 
     if defines(model, "train_dataloader") and not has_loader:
-        notes.append(f"{NOTE}train_dataloader is ignored, and so are its sampler and its transforms. To train on it, write "
-                     "consilium.fit(model, model.train_dataloader(), epochs=…).")
+        notes.append(findings.note(
+            "train_dataloader is ignored, and so are its sampler and its transforms. To train on it, write "
+            "consilium.fit(model, model.train_dataloader(), epochs=…)."))
 
     if not has_measure:
-        notes += [f"{NOTE}{name} is ignored, and so is self.log. To report metrics, pass consilium.fit a function measure(model, batch) "
-                  "that returns {name: mean over the batch}." for name in ("validation_step", "test_step") if defines(model, name)][:1]
+        notes += [findings.note(
+            f"{name} is ignored, and so is self.log. To report metrics, pass consilium.fit a function measure(model, batch) "
+            "that returns {name: mean over the batch}.") for name in ("validation_step", "test_step") if defines(model, name)][:1]
     return notes
 
 

@@ -6,6 +6,7 @@ import torch
 
 from .._data import loaders
 from .._model import state
+from .._node.notes import noted
 from .._node.refusal import CannotHonour
 from . import lightning, loop_optimiser, loop_schedule
 from .arguments import Arguments
@@ -16,10 +17,10 @@ ONE_MODEL = "a study trains one model. Call it once, for one fold or phase, and 
 class Loop:
     """The script's own objects, from the call of fit until it returns."""
 
-    def __init__(self, arguments: Arguments, study: dict[str, Any]) -> None:
-        if study.get("has_loop"):
+    def __init__(self, arguments: Arguments) -> None:
+        if noted.has_loop:
             raise CannotHonour("a second call", ONE_MODEL)
-        study["has_loop"] = True
+        noted.has_loop = True
 
         self._arguments = arguments
         self.data = loaders.unwrap(arguments.data, "data")

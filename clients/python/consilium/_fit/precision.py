@@ -4,10 +4,8 @@ from typing import Any, Optional
 
 import torch
 
-from .. import training
-from .._checks.pooling import sample_readable
-from .._node import corrections
-from .learner import Learner
+from .._node import corrections, launch
+from .learner import Learner, sample_readable
 from .short_form import Supervised
 
 ROUNDED = ("The batch's numbers are rounded to the 16 bits of the model, which fails on float32, and some are so large that they lose "
@@ -16,11 +14,11 @@ ROUNDED = ("The batch's numbers are rounded to the 16 bits of the model, which f
 
 def number_type(model: torch.nn.Module, correction: str) -> torch.dtype:
     """The type of the model's first parameter that has floats, unless the program was packed with that correction."""
-    if corrections.is_recorded(training.start(), correction):
+    if corrections.is_recorded(launch.start(), correction):
         return torch.float32
 
     first = next(model.parameters())
-    if first.is_floating_point() or not corrections.request(training.start(), corrections.FLOAT_NUMBERS):
+    if first.is_floating_point() or not corrections.request(launch.start(), corrections.FLOAT_NUMBERS):
         return first.dtype
     return next((value.dtype for value in model.parameters() if value.is_floating_point()), torch.float32)
 
@@ -28,7 +26,7 @@ def number_type(model: torch.nn.Module, correction: str) -> torch.dtype:
 def try_float32(learner: Learner, supervised: Optional[Supervised]) -> list[str]:
     """Switches to float32 wherever a program that is being packed works with it, and returns sentences for its author."""
     examples = learner.learn if len(learner.learn) else learner.test
-    narrow, study = examples.dtype, training.start()
+    narrow, study = examples.dtype, launch.start()
     if narrow not in (torch.bfloat16, torch.float16):
         return []
     indices = sample_readable(examples, min(learner.micro_batch or 2, 2))

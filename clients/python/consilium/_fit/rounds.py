@@ -5,14 +5,17 @@ from typing import Any
 import numpy as np
 import torch
 
-from .. import training
-from .._checks import pooling
 from .._data.table import Rows
 from .._model import state
+from .._node import launch
+from .._node.arrays import array
+from .._node.rounds import rounds
+from .._node.task import Task, auc
 from . import devices
 from .arguments import OLD_NODE
 from .constant import Constant
-from .learner import Evaluation, Learner, NAN_LOSS
+from .fingerprints import answer_fingerprints
+from .learner import NAN_LOSS, Evaluation, Learner
 from .setup import Setup
 
 # A node takes no update from fewer examples (docs/reference/programs.md).
@@ -23,7 +26,7 @@ def serve(setup: Setup, description: dict[str, Any]) -> None:
     """Answers the node's tasks. It returns only if the node sends the study's result; otherwise the process ends here."""
     model, learner = setup.model, setup.learner
     with devices.autocast(setup.device.type, None):  # the learner enters it for forward passes only
-        for task in training.rounds(state.tensors(model).items(), kinds=learner.kinds, **description):
+        for task in rounds(state.tensors(model).items(), kinds=learner.kinds, **description):
             joint = task.received(copy=False)
             state.assign(model, joint)
             if task.fit:
@@ -33,7 +36,7 @@ def serve(setup: Setup, description: dict[str, Any]) -> None:
                 return
             if task.fingerprints:
                 with devices.for_checks(model):
-                    pooling.answer_fingerprints(learner, task)
+                    answer_fingerprints(learner, task)
             elif task.private:
                 setup.clipper.answer(task)
             elif task.predict:
@@ -42,15 +45,15 @@ def serve(setup: Setup, description: dict[str, Any]) -> None:
                 _answer(learner, setup.constant, task, joint)
 
 
-def _follow_progress(setup: Setup, task: training.Task) -> None:
+def _follow_progress(setup: Setup, task: Task) -> None:
     setup.progress.step = (task.number - 1) * task.fit["local_steps"]
     setup.progress.steps_per_epoch = task.fit.get("steps_per_epoch", 1)
 
-    rounds = task.fit.get("rounds", setup.study["rounds"])  # with epochs, they are known only once the examples are counted
-    setup.learner.has_frozen_statistics = setup.arguments.norm == "freeze" and task.number > math.ceil(rounds / 4)
+    planned = task.fit.get("rounds", setup.study.rounds)  # with epochs, they are known only once the examples are counted
+    setup.learner.has_frozen_statistics = setup.arguments.norm == "freeze" and task.number > math.ceil(planned / 4)
 
 
-def _predict(setup: Setup, task: training.Task) -> None:
+def _predict(setup: Setup, task: Task) -> None:
     table = setup.table
     if not table:
         task.fail("a model that was trained on a Dataset cannot predict from a table: in Python, with clients/python of consilium's "
@@ -61,7 +64,7 @@ def _predict(setup: Setup, task: training.Task) -> None:
     setup.supervised.predict(setup.learner, setup.examples(rows), rows.rows, task)
 
 
-def _answer(learner: Learner, constant: Constant, task: training.Task, joint: dict[str, np.ndarray]) -> None:
+def _answer(learner: Learner, constant: Constant, task: Task, joint: dict[str, np.ndarray]) -> None:
     """Evaluates the joint model and trains it, as far as the task asks for either."""
     with constant.answering_mean_output(task.mean_output) as of_mean_output:
         evaluation = learner.evaluate() if task.evaluate else Evaluation(0, {}, {})
@@ -85,11 +88,11 @@ def _by_outcome(values: dict[str, Any]) -> dict[str, Any]:
         return values
 
     scores, labels = (values[name].reshape(len(labels), -1).T for name in ("scores", "labels"))
-    areas = {f"auc_{i + 1}": training._auc(*pair) for i, pair in enumerate(zip(scores, labels))}
+    areas = {f"auc_{i + 1}": auc(*pair) for i, pair in enumerate(zip(scores, labels))}
     return {**values, **areas, "scores": scores.reshape(-1), "labels": labels.reshape(-1)}
 
 
-def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) -> tuple[dict[str, np.ndarray], dict[str, Any]]:
+def _train(learner: Learner, task: Task, joint: dict[str, np.ndarray]) -> tuple[dict[str, np.ndarray], dict[str, Any]]:
     """The hospital's tensors after a round, with the gradient in place of the weights unless it takes local steps, and the fields that
     describe them to the node."""
     settings, examples = task.fit, len(learner.learn)
@@ -98,7 +101,7 @@ def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) 
 
     # The hospital's share of the batch is proportional to its examples. Until the nodes have counted all examples, the other hospitals
     # are taken to be as large as this one.
-    everybody = settings["examples"] or examples * training.start()["parties"]
+    everybody = settings["examples"] or examples * launch.start().parties
     share = min(max(round(settings["batch"] * examples / everybody), MIN_SHARE), examples)
     if settings["local_steps"] > 1:
         has_nan_loss = learner.take_local_steps(settings["local_steps"], share, settings["rate"], task.entropy)
@@ -112,5 +115,5 @@ def _train(learner: Learner, task: training.Task, joint: dict[str, np.ndarray]) 
     arrays = state.trained(learner.model, joint)
     for name, value in state.tensors(learner.model).items():
         if learner.kinds[name] == "weight":
-            arrays[name] = state.array(torch.zeros_like(value) if value.grad is None else value.grad)
+            arrays[name] = array(torch.zeros_like(value) if value.grad is None else value.grad)
     return arrays, {"gradient": True, "denominator": totals.denominator, "batch": totals.examples, "has_nan_loss": totals.has_nan_loss}

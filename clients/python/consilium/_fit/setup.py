@@ -6,20 +6,20 @@ from typing import Any, Optional
 import numpy as np
 import torch
 
-from .. import training
-from .._checks import pooling
 from .._data import deprecated, images
 from .._data.batches import Examples
-from .._data.patients import divide, patient_of, patients_of_rows
+from .._data.patients import divide, patients_of, patients_of_rows
 from .._data.table import Rows, Table
 from .._model import groupnorm, loss_modules, state
 from .._model.lightning_hooks import BatchHooks, defines
-from .._node import corrections
+from .._node import corrections, findings, launch
+from .._node.notes import noted
+from .._node.start import Start
 from . import class_auc, devices, dpsgd, poisson, precision
 from .arguments import Arguments
 from .constant import Constant
-from .learner import Learner
-from .lightning import NOTE, Progress
+from .learner import Learner, sample_readable
+from .lightning import Progress
 from .loop import Loop
 from .short_form import Supervised
 
@@ -27,18 +27,17 @@ TEST_FRACTION = 0.2  # of a Dataset that comes without a test set
 
 
 class Setup:
-    """All that the inspection and the rounds need. study is the node's first frame, in which "inspect" says that the program is only
-    being packed: it is checked and described, and does not train."""
+    """All that the inspection and the rounds need."""
 
-    def __init__(self, arguments: Arguments, study: dict[str, Any]) -> None:
+    def __init__(self, arguments: Arguments, study: Start) -> None:
         self.arguments = arguments
         self.study = study
         self.model = arguments.model
         self.faults: list[str] = []
-        self.prepares_rows = training.has_read_table or arguments.data is not None
-        self._is_old_model = study.get("trained_by") == "0.3.0"  # it predicts with the layers and inputs that it was trained with
+        self.prepares_rows = noted.has_read_table or arguments.data is not None
+        self._is_old_model = study.trained_by == "0.3.0"  # it predicts with the layers and inputs that it was trained with
 
-        self.loop = Loop(arguments, study) if arguments.replaces_loop else None
+        self.loop = Loop(arguments) if arguments.replaces_loop else None
         self._prepare_model()
 
         self.table = self._read_table()
@@ -63,7 +62,7 @@ class Setup:
 
     def _prepare_model(self) -> None:
         model, study, norm = self.model, self.study, self.arguments.norm
-        if norm and study.get("inspect") and groupnorm.scripted(model):
+        if norm and study.inspect and groupnorm.scripted(model):
             raise SystemExit(f'norm="{norm}" cannot change a BatchNorm within TorchScript: pass the model without torch.jit.script or trace')
         self.replaced_norms = groupnorm.replace(model, norm, keep_layers=not self._is_old_model)
 
@@ -77,10 +76,10 @@ class Setup:
 
         # A program that an earlier release packed keeps its loss and its epoch as they are, which is what the hospitals approved.
         state.adopt(model, _loss_parameters(model, of_loss, study))
-        state.leave_out(model, study.get("pooled_buffers", ()))
+        state.leave_out(model, study.pooled_buffers)
         state.correct_kinds(model, study)
         self.progress = Progress()
-        if study.get("inspect") or study.get("epochs"):
+        if study.inspect or study.epochs:
             self.progress.drive(model)
 
     def _read_table(self) -> Optional[Table]:
@@ -90,7 +89,7 @@ class Setup:
             return None
 
         inputs = [arguments.inputs] if isinstance(arguments.inputs, str) else list(arguments.inputs)
-        table = Table(self.study, training.cells(), inputs, arguments.outcome, bool(arguments.missing))
+        table = Table(self.study, launch.cells(), inputs, arguments.outcome, bool(arguments.missing))
         table.has_raw_outcome = table.scales_outcome() and _needs_raw_outcome(arguments.loss, self.device, self.study)
         if arguments.standardise:
             table.standardise(self.study)
@@ -107,7 +106,7 @@ class Setup:
         if test is not None:
             patients = patients_of_rows()
             return self.examples(data, patients[0]), self.examples(test, patients[1])
-        if self.study.get("validate"):
+        if self.study.validate:
             return self.examples([]), self.examples(data)
 
         self.faults.append("The Dataset comes without test=, so a fifth of its items is held out regardless of patient, and a patient on "
@@ -122,19 +121,20 @@ class Setup:
         self.test_reader = reader(self.arguments.test_transform or self.arguments.transform)
 
         parts = _split_table(table, reader(self.arguments.transform), self.test_reader)
-        learn, test = (self.examples(part, [patient_of(row) for row in part.rows]) for part in parts)
+        learn, test = (self.examples(part, patients_of(part.rows)) for part in parts)
         return learn, test
 
     def _examples_of_script(self, loop: Loop) -> tuple[Examples, Examples]:
         # A script's own split may have the lengths of the node's by chance, and differential privacy would then clip the wrong rows.
-        patients = patients_of_rows() if self.study.get("has_divided_patients") else (None, None)
+        patients = patients_of_rows() if noted.has_divided_patients else (None, None)
         learn = self.examples(loop.data.dataset, patients[0], loop.data.loader)
         if loop.test.dataset is not None:
             return learn, self.examples(loop.test.dataset, patients[1], loop.test.loader)
-        if self.study.get("validate"):
+        if self.study.validate:
             return self.examples([]), learn
 
-        self.faults.append(f"{NOTE}consilium.fit has no test=, so it trains on all examples, and the study has no joint metrics.")
+        self.faults.append(findings.note(
+            "consilium.fit has no test=, so it trains on all examples, and the study has no joint metrics."))
         return learn, self.examples([])
 
     def _prepare_learner(self, learn: Examples, test: Examples) -> None:
@@ -166,33 +166,34 @@ class Setup:
 
     def _takes_training_step(self, examples: Examples) -> bool:
         """Whether the short form trains by the module's training_step, which may have been written for batches of another form."""
-        if not self.study.get("inspect"):
+        if not self.study.inspect:
             return corrections.is_recorded(self.study, corrections.TRAINING_STEP)
-        is_offered = corrections.TRAINING_STEP in self.study.get("corrections", ())
+        is_offered = corrections.TRAINING_STEP in self.study.corrections
         if self.arguments.loss or not is_offered or not defines(self.model, "training_step"):
             return False
 
-        batch = examples.load(pooling.sample_readable(examples, 2), 0)
+        batch = examples.load(sample_readable(examples, 2), 0)
         with state.unchanged(self.model):
             try:
                 _own_loss(self.progress, self.model, batch)
             except (Exception, SystemExit) as error:
-                self.faults.append(f"{NOTE}training_step is not used, because it raises {type(error).__name__} on a batch of inputs and "
-                                   "outcome. The default loss takes its place. Let it accept (inputs, target), or pass loss=.")
+                self.faults.append(findings.note(
+                    f"training_step is not used, because it raises {type(error).__name__} on a batch of inputs and "
+                    "outcome. The default loss takes its place. Let it accept (inputs, target), or pass loss=."))
                 return False
         return corrections.request(self.study, corrections.TRAINING_STEP)
 
 
-def _needs_raw_outcome(loss: Any, device: torch.device, study: dict[str, Any]) -> bool:
-    if not study.get("inspect"):
+def _needs_raw_outcome(loss: Any, device: torch.device, study: Start) -> bool:
+    if not study.inspect:
         return corrections.is_recorded(study, corrections.RAW_OUTCOME)
     return loss is not None and poisson.is_poisson(loss, device) and corrections.request(study, corrections.RAW_OUTCOME)
 
 
-def _kinds(model: torch.nn.Module, own: Sequence[str], study: dict[str, Any]) -> dict[str, str]:
+def _kinds(model: torch.nn.Module, own: Sequence[str], study: Start) -> dict[str, str]:
     """With --frozen local, the constant buffers of a pretrained body stay at the hospitals together with its weights."""
     kinds = state.kinds(model, own)
-    if study.get("local_frozen"):
+    if study.local_frozen:
         kinds.update((name, "fixed") for name in state.constant_buffers(model) if kinds[name] == "statistic")
     return kinds
 
@@ -209,10 +210,10 @@ def _split_dataset(data: Any) -> tuple[Any, Any]:
     return torch.utils.data.Subset(data, order[tested:]), torch.utils.data.Subset(data, order[:tested])
 
 
-def _computes_own_loss(model: torch.nn.Module, examples: Examples, study: dict[str, Any]) -> bool:
+def _computes_own_loss(model: torch.nn.Module, examples: Examples, study: Start) -> bool:
     """Whether the model is a LightningModule, or takes its batch as keywords."""
-    if not study.get("inspect"):  # it was decided when the program was packed
-        return study.get("own_loss", False)
+    if not study.inspect:  # it was decided when the program was packed
+        return study.own_loss
     if hasattr(model, "training_step"):
         return True
     batches = (examples.load([index], 0) for index in range(len(examples)))
@@ -227,11 +228,11 @@ def _own_loss(progress: Progress, model: torch.nn.Module, batch: Any) -> Any:
     return loss
 
 
-def _loss_parameters(model: torch.nn.Module, modules: list[torch.nn.Module], study: dict[str, Any]) -> dict[str, torch.nn.Parameter]:
+def _loss_parameters(model: torch.nn.Module, modules: list[torch.nn.Module], study: Start) -> dict[str, torch.nn.Parameter]:
     """The parameters of the loss that are trained. They are chosen when the program is packed, and the node names them from then on."""
     found = loss_modules.parameters(model, modules)
-    if not study.get("inspect"):
-        return {name: value for name, value in found.items() if name in study.get("loss_tensors", ())}
+    if not study.inspect:
+        return {name: value for name, value in found.items() if name in study.loss_tensors}
 
     # A module in evaluation mode is a fixed reference, such as a teacher or the network of a perceptual loss.
     learning = {id(value) for module in modules if module.training for value in module.parameters()}

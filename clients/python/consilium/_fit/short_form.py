@@ -7,11 +7,12 @@ import numpy as np
 import torch
 from torch.nn import functional
 
-from .. import torchrun, training
+from .. import torchrun
 from .._data.batches import Examples
 from .._data.table import Table
-from .._model import state
-from .._node import corrections
+from .._node import corrections, launch
+from .._node.arrays import array
+from .._node.task import MAX_CLASSES, Task
 from . import devices
 from .learner import EVALUATION_BATCH, Learner, Mean, last_operation
 from .poisson import Calls
@@ -30,7 +31,7 @@ class Supervised:
 
         # Whether the output has probabilities, by model.training: some models apply their softmax only to evaluate.
         self.is_probability = {mode: True for mode, name in corrections.PROBABILITIES.items()
-                               if corrections.is_recorded(training.start(), name)}
+                               if corrections.is_recorded(launch.start(), name)}
         if assume_logits or isinstance(loss, torch.nn.BCELoss):
             self.is_probability = dict.fromkeys((False, True), not assume_logits)
 
@@ -63,7 +64,7 @@ class Supervised:
             found["absolute_error"] = (predicted.reshape(-1) - target).abs().mean() * self._table.scale()[1]
         return found
 
-    def predict(self, learner: Learner, examples: Examples, rows: list[int], task: training.Task) -> None:
+    def predict(self, learner: Learner, examples: Examples, rows: list[int], task: Task) -> None:
         """Answers with the probability of the second of two classes, those of all of more classes, or the number. The examples
         are these rows of the table. Other rows, and those that cannot be read, get NaN."""
         table, model = self._table, learner.model.eval()
@@ -78,7 +79,7 @@ class Supervised:
             else:
                 centre, unit = table.scale()
                 values = centre + unit * output.float().reshape(-1, 1)
-            mine.append(([rows[i] for i in batch.indices], state.array(values)))
+            mine.append(([rows[i] for i in batch.indices], array(values)))
 
         predictions = np.full((table.rows, max(len(table.classes), 1)), math.nan)
         for found in torchrun.gather(mine):
@@ -176,4 +177,4 @@ def _classification_metrics(probabilities: torch.Tensor, target: torch.Tensor) -
     probabilities, target = probabilities[known], target[known]
 
     accuracy = {"accuracy": Mean((probabilities.argmax(1) == target).float().mean(), len(target), len(target))}
-    return {**accuracy, "scores": probabilities, "labels": target} if probabilities.shape[1] <= training.MAX_CLASSES else accuracy
+    return {**accuracy, "scores": probabilities, "labels": target} if probabilities.shape[1] <= MAX_CLASSES else accuracy

@@ -4,6 +4,7 @@ from typing import TYPE_CHECKING, Any, Optional, Union
 
 import numpy as np
 
+from .._node.arrays import TYPES
 from .._node.frozen import hashes
 from . import state
 
@@ -84,7 +85,7 @@ def read(file: pathlib.Path) -> dict[str, np.ndarray]:
     data = file.read_bytes()
     # The file has the header's length in 8 bytes, the header as JSON, and then the data, from which the offsets count.
     end = 8 + int.from_bytes(data[:8], "little")
-    numpy_types = {stored: name for name, stored in state.TYPES.items()}
+    numpy_types = {stored: name for name, stored in TYPES.items()}
 
     arrays = {}
     try:

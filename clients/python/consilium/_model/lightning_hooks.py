@@ -6,6 +6,7 @@ from typing import Any, Optional
 import torch
 
 from .._node import corrections
+from .._node.start import Start
 
 BEFORE_TRANSFER, AFTER_TRANSFER = "on_before_batch_transfer", "on_after_batch_transfer"
 
@@ -24,7 +25,7 @@ class BatchHooks:
         self._module = module
 
     @classmethod
-    def of(cls, model: torch.nn.Module, study: dict[str, Any]) -> Optional["BatchHooks"]:
+    def of(cls, model: torch.nn.Module, study: Start) -> Optional["BatchHooks"]:
         """None if there is nothing to call."""
         has_hooks = defines(model, BEFORE_TRANSFER) or defines(model, AFTER_TRANSFER)
         return cls(_uncompiled(model)) if has_hooks and corrections.request(study, corrections.BATCH_HOOKS) else None

@@ -9,28 +9,13 @@ from typing import TYPE_CHECKING, Any
 import numpy as np
 
 from .._node import corrections
+from .._node.arrays import array, stored_type
+from .._node.start import Start
 
 if TYPE_CHECKING:
     import torch
 
-# The names of types in safetensors, by those in numpy and torch.
-TYPES = {"float64": "F64", "float32": "F32", "float16": "F16", "bfloat16": "BF16", "int64": "I64", "int32": "I32", "int16": "I16",
-         "int8": "I8", "uint8": "U8", "bool": "BOOL"}
-
 LOSS_PREFIX = "consilium_loss."  # of the names of the parameters that belong to the loss, and not to the model
-
-
-def stored_type(value: Any) -> str:
-    """The type of an array or a tensor in safetensors, or "" if there is none."""
-    return TYPES.get(str(getattr(value, "dtype", "")).removeprefix("torch."), "")
-
-
-def array(value: Any) -> np.ndarray:
-    """A tensor, or anything else, as an array. numpy has no bfloat16, which becomes float32."""
-    if not hasattr(value, "detach"):
-        return np.asarray(value)
-    value = value.detach().cpu()
-    return (value.float() if stored_type(value) == "BF16" else value).numpy()
 
 
 def tensors(model: "torch.nn.Module") -> dict[str, Any]:
@@ -48,7 +33,7 @@ def adopted(model: "torch.nn.Module") -> dict[str, Any]:
     return vars(model).get("_consilium_adopted", {})
 
 
-def correct_kinds(model: "torch.nn.Module", study: dict[str, Any]) -> None:
+def correct_kinds(model: "torch.nn.Module", study: Start) -> None:
     """Tells this module's functions the kinds of the tensors that are no buffers, although their class is not Parameter."""
     import torch
     corrected = vars(model)["_consilium_kinds"] = dict[str, str]()

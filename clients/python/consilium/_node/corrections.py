@@ -3,7 +3,8 @@
 Each node brings its own library, yet all hospitals must train alike, and a model must predict as it was trained. So the node offers
 every correction while a program is packed, records those that make a difference to it, and offers only these from then on.
 """
-from typing import Any
+from .notes import noted
+from .start import Start
 
 STANDARDISED_OUTCOME = "standardised_outcome"  # standardise=True covers a numeric outcome
 # By model.training: the output has probabilities, although autograd shows no final sigmoid or softmax.
@@ -22,18 +23,18 @@ ALL = (STANDARDISED_OUTCOME, *PROBABILITIES.values(), BATCH_HOOKS, EXACT_BATCH, 
        SCRIPTED_PARAMETERS, RAW_OUTCOME, TRAINING_STEP, RUN_CONFIG)
 
 
-def request(study: dict[str, Any], name: str) -> bool:
+def request(study: Start, name: str) -> bool:
     """Whether a correction applies. Request only one that makes a difference, since earlier releases refuse a program with any."""
-    study.setdefault("requested_corrections", []).append(name)
-    return name in study.get("corrections", ())
+    noted.requested_corrections.append(name)
+    return name in study.corrections
 
 
-def is_recorded(study: dict[str, Any], name: str) -> bool:
+def is_recorded(study: Start, name: str) -> bool:
     """Whether a trial run has requested a correction when the program was packed."""
-    return not study.get("inspect") and name in study.get("corrections", ())
+    return not study.inspect and name in study.corrections
 
 
-def applied(study: dict[str, Any]) -> list[str]:
+def applied(study: Start) -> list[str]:
     """The corrections that the node is to record or, for a packed program, those of its record that this library knows."""
-    known = study.get("requested_corrections", ()) if study.get("inspect") else ALL
-    return [name for name in study.get("corrections", ()) if name in known]
+    known = noted.requested_corrections if study.inspect else ALL
+    return [name for name in study.corrections if name in known]

@@ -5,7 +5,7 @@ from typing import Any, Optional
 
 import numpy as np
 
-from .._model.state import array, stored_type
+from .arrays import array, stored_type
 
 SAMPLE = 1024  # values of a tensor that are compared in each round
 

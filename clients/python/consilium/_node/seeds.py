@@ -1,0 +1,74 @@
+"""Seeds the random numbers of Python, NumPy and PyTorch."""
+import functools, hashlib, importlib.util, os, random, sys
+from typing import Any
+
+import numpy as np
+
+# In a trial that looks for random frozen tensors, "library" shifts this module's seed, and "all" also those of torch.manual_seed.
+SHIFTED = os.environ.get("CONSILIUM_SHIFT_SEED", "")
+_torch_seed = 0
+
+
+def seed_from_launch() -> None:
+    """Makes a model that is built before the first frame the same at every hospital."""
+    sys.meta_path.insert(0, _SeedTorchOnImport())
+    seed(1 if SHIFTED else 0)
+    if module := sys.modules.get("torch"):
+        _shift_manual_seed(module)
+
+
+def seed(number: int) -> None:
+    # numpy takes an integer seed of at most 32 bits.
+    _seed_generators(number, number % 2**32, number)
+
+
+def seed_from_entropy(entropy: int) -> None:
+    """Gives each generator as many bits as it takes. Their seeds are independent, so that finding torch's short one reveals no
+    other."""
+    python, numpy, pytorch = (hashlib.sha256(f"{name} {entropy}".encode()).digest() for name in ("python", "numpy", "torch"))
+    _seed_generators(int.from_bytes(python, "little"), np.frombuffer(numpy, "<u4"), int.from_bytes(pytorch[:8], "little") >> 1)
+
+
+def _seed_generators(python: int, numpy: Any, pytorch: int) -> None:
+    global _torch_seed
+    _torch_seed = pytorch
+    random.seed(python)
+    np.random.seed(numpy)
+    if module := sys.modules.get("torch"):
+        (module if _has_accelerator(module) else module.default_generator).manual_seed(pytorch)
+
+
+@functools.cache
+def _has_accelerator(module: Any) -> bool:
+    """Without one, torch.manual_seed formats a stack trace for each kind of device, which takes longer than a small model's step."""
+    kinds: list[Any] = [getattr(module, name, None) for name in ("cuda", "xpu", "mtia")] + [getattr(module.backends, "mps", None)]
+    return any(kind.is_available() for kind in kinds if hasattr(kind, "is_available"))
+
+
+def _shift_manual_seed(module: Any) -> Any:
+    """Returns torch, whose manual_seed adds 1 to every seed if a trial asks for that."""
+    if SHIFTED == "all":
+        manual_seed = module.manual_seed
+        module.manual_seed = module.random.manual_seed = lambda seed: manual_seed(int(seed) + 1)
+    return module
+
+
+class _SeedTorchOnImport:
+    """Seeds torch when the program imports it: that takes seconds, and not every program does. It stays installed, because a
+    library may look for torch without importing it."""
+    _searching = False
+
+    def find_spec(self, name: str, path: Any = None, target: Any = None) -> Any:
+        if name != "torch" or self._searching:
+            return None
+        self._searching = True
+        try:
+            spec = importlib.util.find_spec(name)
+        finally:
+            self._searching = False
+
+        loader: Any = spec and spec.loader
+        if loader:
+            execute = loader.exec_module
+            loader.exec_module = lambda module: (execute(module), _shift_manual_seed(module).manual_seed(_torch_seed))
+        return spec

@@ -1,0 +1,85 @@
+"""The library's layers, its earlier names, and the kinds of its findings."""
+import ast, dataclasses, graphlib, importlib, os, pathlib, pickle, shutil, subprocess, sys, tempfile, unittest
+
+from torch import nn
+
+import consilium
+from consilium._node import launch
+from test_fit import TABLE, line, run
+
+LIBRARY = pathlib.Path(consilium.__file__).parent
+LAYERS = [{"torchrun", "version", "old_names"}, {"_node"}, {"_model"}, {"_data"}, {"_fit"}, {"_checks"}, {"_adapters"},
+          {"client", "training", "fitting", "flower", "nvflare", "__init__"}]
+
+
+def imports():
+    """The modules that each module imports, also within a function."""
+    files = {".".join(file.relative_to(LIBRARY).with_suffix("").parts): file for file in LIBRARY.rglob("*.py")}
+    found = {name: set() for name in files}
+    for name, file in files.items():
+        for node in ast.walk(ast.parse(file.read_text("utf-8"))):
+            if isinstance(node, ast.ImportFrom) and (node.level or node.module.startswith("consilium")):
+                path = [*name.split(".")[:-node.level], *filter(None, [node.module])] if node.level else node.module.split(".")[1:]
+                found[name] |= {".".join(path), *(".".join([*path, alias.name]) for alias in node.names)} & files.keys()
+    return found
+
+
+def python(code, library):
+    environment = {**os.environ, "PYTHONPATH": str(library), "CONSILIUM_PROGRAM": ""}
+    return subprocess.run([sys.executable, "-B", "-c", code], cwd=library, stdin=subprocess.DEVNULL, capture_output=True, text=True, env=environment)
+
+
+class Layers(unittest.TestCase):
+    def test_imports_point_down(self):
+        rank = {place: i for i, layer in enumerate(LAYERS) for place in layer}
+        upward = [(name, other) for name, others in imports().items() for other in others
+                  if rank[other.split(".")[0]] > rank[name.split(".")[0]]]
+        self.assertEqual(upward, [])
+
+    def test_there_is_no_circle(self):
+        self.assertIn("_node.task", imports()["_node.rounds"])
+        graphlib.TopologicalSorter(imports()).prepare()
+
+    def test_an_own_loop_and_the_adapters_need_no_torch(self):
+        done = python("import consilium.flower, consilium.nvflare, sys; consilium.run, consilium.load; print('torch' in sys.modules)", LIBRARY.parent)
+        self.assertEqual((done.stdout, done.stderr), ("False\n", ""))
+
+
+class EarlierNames(unittest.TestCase):
+    def test_every_name_of_0_15_can_be_imported(self):
+        for module, *names in map(str.split, pathlib.Path(__file__).with_name("names_of_0_15.txt").read_text().splitlines()):
+            found = importlib.import_module("consilium." + module)
+            self.assertEqual([name for name in names if not hasattr(found, name)], [], module)
+
+    def test_files_of_an_older_node_do_not_win(self):
+        with tempfile.TemporaryDirectory() as folder:
+            shutil.copytree(LIBRARY, f"{folder}/consilium")
+            pathlib.Path(folder, "consilium/corrections.py").write_text("raise SystemExit('stale')")
+            done = python("from consilium import corrections; print(corrections.__name__)", folder)
+        self.assertEqual((done.stdout, done.stderr), ("consilium._node.corrections\n", ""))
+
+    def test_a_pickled_scaler_names_no_private_module(self):
+        pickled = pickle.dumps(consilium.StandardScaler())
+        self.assertIn(b"consilium.data_scaler", pickled)
+        self.assertIs(type(pickle.loads(pickled)), consilium.StandardScaler)
+
+
+class State(unittest.TestCase):
+    def test_a_program_may_change_its_first_frame(self):
+        def program():
+            consilium.start()["rows"] = "a\n1\n"
+            self.assertEqual(consilium.table()["a"].tolist(), [1])
+            self.assertRaises(dataclasses.FrozenInstanceError, setattr, launch.start(), "rows", "")
+
+        run(program, **TABLE)
+
+    def test_findings_have_kinds(self):
+        model = line(nn.BatchNorm1d(1, track_running_stats=False))
+
+        def program():
+            consilium.fit(model, inputs="size", outcome="size")
+            self.fail("this line is noted, and never runs")
+
+        (packed,), _ = run(program, [], **TABLE)
+        self.assertEqual([finding["kind"] for finding in packed["findings"]], ["warning", "note", "differs", "differs"])
+        self.assertEqual(packed["faults"][1], "For the author: " + packed["findings"][1]["text"])
