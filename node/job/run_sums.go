@@ -39,6 +39,9 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 			return nil, err
 		}
 		cfg.Work = work
+		if r.Record != nil { // a testnet has no record, and nobody to mend a fault
+			cfg.Outages = &r.outages
+		}
 	}
 
 	o := &Outcome{}

@@ -8,6 +8,7 @@ import (
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/internal/driver"
+	"consilium/node/internal/outage"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
@@ -44,6 +45,8 @@ type Config struct {
 	Progress func(Progress)
 	// Reached is called when the node starts and whenever it comes to another round, in the driver's goroutine. It may be nil.
 	Reached func(Reached)
+	// Outages lets the study wait for a training program that cannot start, or has crashed. It is nil in demos and sweeps.
+	Outages *outage.Wait
 	// Hooks let a testnet inject faults. They are zero in production.
 	Hooks Hooks
 }
@@ -136,6 +139,7 @@ func (p *part) driverConfig() driver.Config {
 		Approved:  p.Approved,
 		Rejected:  p.Rejected,
 		Reached:   p.Reached,
+		Outages:   p.Outages,
 		Hooks:     p.Hooks,
 	}
 

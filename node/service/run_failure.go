@@ -10,6 +10,7 @@ import (
 	"consilium/node/budget"
 	"consilium/node/internal/binding"
 	"consilium/node/internal/lifecycle"
+	"consilium/node/internal/outage"
 	"consilium/node/internal/repeat"
 	"consilium/node/policy"
 	"consilium/node/programs"
@@ -66,11 +67,19 @@ func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
 		// The new roster has not come into force since the last attempt. The others sign it only after this study, which may be
 		// waiting for this hospital.
 		h.withdraw(study, err, "it had already signed a change of members, after which the study can be proposed again")
-	case !f.Shortage && !isPartnersFailure && f.Attempts >= maxAttempts && h.blocksAnother(study):
+	case !f.Shortage && !isPartnersFailure && f.Attempts >= allowedAttempts(err) && h.blocksAnother(study):
 		h.withdraw(study, err, "it failed repeatedly while another study waited; the node's log there has the error")
 	case !f.Repeated:
 		h.hospital.Logger.Error("this hospital cannot take part yet", "study", study.Name, "error", err)
 	}
+}
+
+// allowedAttempts returns maxAttempts, or as many as fit into the wait for a program that cannot start.
+func allowedAttempts(err error) int {
+	if errors.As(err, new(*outage.Error)) {
+		return int(outage.MaxBlockingWait / lifecycle.RetryAfter)
+	}
+	return maxAttempts
 }
 
 // hasSignedSuccessor reports whether this hospital has consented to the next roster, and so may no longer compute under this one.
@@ -131,11 +140,26 @@ func (s *Service) recordWriteOutcome(study *proposal.Study, err error) {
 	}
 }
 
+// outageOf returns the failure for which this hospital holds back its answer in a study, or nil.
+func (s *Service) outageOf(study *proposal.Study) error {
+	if r := s.running; r != nil && r.study.ID == study.ID {
+		return r.outages.Load().Cause()
+	}
+	return nil
+}
+
+// limitOutage tells the running study whether another one waits for it.
+func (s *Service) limitOutage() {
+	if r := s.running; r != nil && r.outages.Load() != nil {
+		r.outages.Load().SetBlocking(failureHandler{s.hospital, s.book, s.signer}.blocksAnother(r.study))
+	}
+}
+
 // announceFailure tells the connected hospitals when this one becomes unable, or able again, to compute the study that it should be
 // running, which may be nil. They would otherwise see a member that is connected and silent.
 func (s *Service) announceFailure(study *proposal.Study) {
 	var failing protocol.Hash
-	if study != nil && (s.lifeOf(study).Failure().IsOwn() || s.backlog.blocked != nil && s.running == nil) {
+	if study != nil && (s.lifeOf(study).Failure().IsOwn() || s.outageOf(study) != nil || s.backlog.blocked != nil && s.running == nil) {
 		failing = study.ID
 	}
 

@@ -31,6 +31,8 @@ func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 		view.Failing.Add(s.hospital.Self)
 	}
 
+	view.NoteOutage(s.outageOf(study))
+
 	c := life.Condition(view, time.Now())
 	if isHeldBack { // the number of hospitals online is not the cause
 		c.Paused = nil

@@ -1,16 +1,23 @@
 package trainer
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"os"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
+	"consilium/internal/node/readiness"
 )
 
 // A program's standard error may contain patients' values, so a sandbox does not pass it on. When the program fails, Serve sends
@@ -111,12 +118,42 @@ func (w *diagnosisWriter) Write(p []byte) (int, error) {
 	return 1 + n, err
 }
 
-// logDiagnosis copies what Serve has reported, if anything, and closes the pipe.
-func logDiagnosis(log io.Writer, pipe *os.File) {
+// logDiagnosis copies and returns what Serve has reported, if anything, and closes the pipe.
+func logDiagnosis(log io.Writer, pipe *os.File) string {
 	defer pipe.Close()
+	var said strings.Builder
 	if log != nil && pipe.SetReadDeadline(time.Now().Add(diagnosisWait)) == nil {
-		_, _ = io.CopyN(log, pipe, maxDiagnosis)
+		_, _ = io.CopyN(io.MultiWriter(&said, log), pipe, maxDiagnosis)
 	}
+	return said.String()
+}
+
+// notStarted begins the diagnosis of a failure that is the sandbox's own.
+const notStarted = "the sandbox could not start the program"
+
+// diagnoseStart describes such a failure.
+func diagnoseStart(failure error) string {
+	text := fmt.Sprintf("%s (%v)", notStarted, failure)
+	switch {
+	case durable.IsFull(failure):
+		return text + ": " + readiness.MoreRoom
+	case errors.As(failure, new(*exec.Error)), errors.Is(failure, fs.ErrNotExist):
+		return text + ": " + readiness.OtherInterpreter
+	}
+	return text
+}
+
+// sandboxObstacle returns what has kept a sandbox from starting a program, given its diagnosis, or nil if the program has failed by itself.
+func sandboxObstacle(socket, diagnosis string) error {
+	if strings.HasPrefix(diagnosis, notStarted) {
+		return errors.New(words.Printable(strings.TrimSpace(diagnosis)))
+	}
+	if diagnosis != "" {
+		return nil
+	}
+
+	_, err := readiness.Ask(socket) // a service manager accepts the connection even if it cannot start Serve
+	return err
 }
 
 // receivePipe reads the first byte of a socket, and the pipe that the node has attached to it. If there is none, it reads nothing

@@ -52,6 +52,9 @@ func (s Step) After(o protocol.Outcome, tries int) Action {
 	return Retry
 }
 
+// HasFailed reports whether tries rounds without a sum include one that counts towards MaxIdleRounds.
+func (s Step) HasFailed(tries int) bool { return tries > 1 || tries == 1 && !s.RaisesMinimum }
+
 // IdleTimeout returns protocol.Config.IdleTimeout for a round with that stall timeout, after tries rounds without a sum. A failed update
 // often succeeds the next time, so the first retry comes at once. It is an additional attempt: the later ones come when they
 // would have without it.

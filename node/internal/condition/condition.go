@@ -52,6 +52,14 @@ type View struct {
 	Missed  *rounds.SetError // that failure, if it is for lack of a hospital that earlier sums require
 }
 
+// NoteOutage adds the failure, if it is not nil, for which this hospital holds its answer back.
+func (v *View) NoteOutage(cause error) {
+	if cause != nil {
+		v.Failure = cause.Error()
+		v.Failing.Add(v.Self)
+	}
+}
+
 // MaxStep returns how long a study lets a hospital train for one round.
 func MaxStep(s *study.Study) time.Duration {
 	return s.TickLength() * time.Duration(s.Deadlines.Training)

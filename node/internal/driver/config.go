@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"consilium/node"
+	"consilium/node/internal/outage"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -46,6 +47,8 @@ type Config struct {
 	Compared func(party protocol.Party, difference string)
 	// Status adds to the hospital's status while the study runs. It may be nil, and may be called from any goroutine.
 	Status func(*node.Status)
+	// Outages lets the study wait for a Work whose Update fails with an *outage.Error. It may be nil.
+	Outages *outage.Wait
 	// Hooks let a testnet inject faults. They are zero in production.
 	Hooks Hooks
 
