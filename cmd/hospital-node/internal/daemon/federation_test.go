@@ -65,6 +65,7 @@ type federation struct {
 	excuses excuses
 
 	settings node.Settings                         // of every home, apart from its name
+	sandbox  *sandbox                              // nil if the hospitals run no programs
 	onStudy  func(*member, string, *rounds.Config) // may be nil; see Config.Rounds
 }
 
@@ -87,15 +88,15 @@ type member struct {
 func simulate(t *testing.T, n int, test func(*testing.T, *federation)) {
 	durable.SkipFlush = true // also in long runs, since no machine stops
 	synctest.Test(t, func(t *testing.T) {
-		f := newFederation(t, nodetest.Honest(t, n), node.Settings{})
+		f := newFederation(t, nodetest.Honest(t, n), node.Settings{}, nil)
 		f.startAll()
 		test(t, f)
 	})
 }
 
 // newFederation prepares the homes of a network, and starts no node.
-func newFederation(t *testing.T, network *nodetest.Federation, settings node.Settings) *federation {
-	f := &federation{t: t, network: network, opening: make(chan struct{}, 1), onPoll: func() {}, settings: settings}
+func newFederation(t *testing.T, network *nodetest.Federation, settings node.Settings, programs *sandbox) *federation {
+	f := &federation{t: t, network: network, opening: make(chan struct{}, 1), onPoll: func() {}, settings: settings, sandbox: programs}
 	f.lines = network.Simulate()
 	t.Cleanup(lobbyhost.Simulate(f.newLobbyHost))
 	text, err := network.Roster.Encode()
@@ -113,6 +114,9 @@ func (f *federation) addMember(dir string) *member {
 	m := &member{federation: f, name: fmt.Sprint("h", len(f.members)+1), dir: dir, client: service.NewClient(dir)}
 	settings := f.settings
 	settings.Name = m.name
+	if f.sandbox != nil {
+		settings.Program = f.sandbox.setting(m.name)
+	}
 	if f.network.Roster.Members[0].Addresses != nil {
 		settings.Addresses = addressOf(m.name)
 	}

@@ -23,6 +23,7 @@ const (
 	secondSet       excuse = "restored hospitals sum an earlier study's model over another set"
 	isolatedRestore excuse = "a restored home needs a copy of the roster"
 	tornLines       excuse = "a power cut has torn a line of history.jsonl or here.jsonl"
+	tornLastLine    excuse = "a power cut has torn the last line of used.jsonl, which the node skips"
 	admitsGap       excuse = "a record lacks a step, and says that it was restored"
 	lostAnswer      excuse = "a restore has erased an answer from the record"
 	lostStep        excuse = "a record lacks the round of a crash or a full disk, and says so"
@@ -32,7 +33,7 @@ const (
 
 var allExcuses = []excuse{
 	cannotCompute, waitsForGood, lostFile, otherTable, leftByRule, cannotApprove, unheardRefusal, secondSum, secondSet, isolatedRestore,
-	tornLines, admitsGap, lostAnswer, lostStep, nodeWithdrew, unwitnessed, forgottenSum,
+	tornLines, tornLastLine, admitsGap, lostAnswer, lostStep, nodeWithdrew, unwitnessed, forgottenSum,
 }
 
 // excuses is the set of those that one schedule has used.

@@ -17,6 +17,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/backup"
 	"consilium/node/policy"
+	"consilium/node/study"
 )
 
 // fault is a condition of a hospital that lasts for a while.
@@ -184,6 +185,34 @@ func (s *schedule) tightenPolicy(h *hospital) {
 	lasts := 2 * s.drawDuration()
 	h.strictUntil = time.Now().Add(lasts)
 	s.suffer(h, strictPolicy, lasts, func() { require.NoError(s.t, os.RemoveAll(file)) })
+}
+
+// breakProgram lets a hospital's programs fail in a way that may pass, sometimes for longer than a node takes to try a study several times.
+func (s *schedule) breakProgram(h *hospital) {
+	s.breakProgramFor(h, pick(s.random, []failure{cannotStart, crashes}), pick(s.random, []time.Duration{2 * s.drawDuration(), 100 * time.Second}))
+	if !slices.ContainsFunc(s.recentStudies(), func(f *facts) bool { return f.Spec.Kind() == study.Program }) {
+		s.proposeProgram(h)
+	}
+}
+
+func (s *schedule) breakProgramFor(h *hospital, how failure, lasts time.Duration) {
+	const what = "has a failing program"
+	s.relieve(h, what)
+	s.log(h, string(how), nil)
+	s.sandbox.fail(h.name, how)
+	h.hasExcuse = true
+	s.suffer(h, what, lasts, func() { s.sandbox.mend(h.name) })
+}
+
+// proposeProgram gives a failing program a study to meet.
+func (s *schedule) proposeProgram(h *hospital) {
+	o := occasion{name: fmt.Sprint("study", len(s.ledger.studies)), rounds: trainingRounds, seed: 1}
+	keys := draft{"scheme": pick(s.random, []string{"'shamir'", "'masked'", "'paillier'"})}
+	text := pick(s.random, []draft{loopKind, fitKind, scriptKind}).with(keys).text(o)
+	_, err := s.desk.propose(h.member, text)
+	s.log(h, "proposes "+strings.ReplaceAll(text, "\n", "; "), err)
+	s.pass(200 * time.Millisecond)
+	s.approveStudies(h)
 }
 
 // savedHome is a backup with its key.

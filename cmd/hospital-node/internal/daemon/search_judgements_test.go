@@ -21,6 +21,7 @@ import (
 	"consilium/node/invitation"
 	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/store"
 	"consilium/protocol"
 )
 
@@ -96,6 +97,9 @@ func (s *schedule) settle() {
 	}
 }
 
+// tooFewUpdates is in the reason of a study that failing programs have ended.
+const tooFewUpdates = "three rounds in a row have no sum"
+
 // closeStudies returns an error while a study is open. Operators approve what they can, and stop only a study whose wait is documented.
 func (s *schedule) closeStudies() (open error) {
 	if s.change != nil && s.change.leaver != nil {
@@ -110,6 +114,9 @@ func (s *schedule) closeStudies() (open error) {
 		all, err := h.client.List(s.t.Context())
 		open = errors.Join(open, err)
 		for _, l := range all {
+			if l.Ended != nil && strings.Contains(l.Ended.Reason, tooFewUpdates) && !s.ledger.find(l.Hash).mayLackUpdates {
+				s.t.Errorf("a fault that has passed has ended %s: %s", l.Name, l.Now)
+			}
 			if l.State.Closed() {
 				continue
 			}
@@ -377,6 +384,10 @@ func (s *schedule) checkEnd() {
 			h.checkNothingSetAside()
 		}
 		h.checkLines(func(file string) bool {
+			if filepath.Base(file) == "used.jsonl" {
+				_, err := store.ReadUsed(h.dir)
+				return s.excuses.grant(tornLastLine, err == nil && len(h.crashes) > 0)
+			}
 			isUnsynced := slices.Contains([]string{"history.jsonl", "here.jsonl"}, filepath.Base(file))
 			return s.excuses.grant(tornLines, isUnsynced && len(h.crashes) > 0)
 		})

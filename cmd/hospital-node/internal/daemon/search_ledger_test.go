@@ -35,6 +35,8 @@ type facts struct {
 	sets       map[uint64][][]string // by round, the hospitals with patients of each set that was certified
 	revealed   map[uint64][]string   // by round, those of the set whose sum some hospital has obtained
 	isComplete bool                  // at some hospital
+
+	mayLackUpdates bool // a test lets its programs fail for good
 }
 
 // part is the truth about one hospital in a study.

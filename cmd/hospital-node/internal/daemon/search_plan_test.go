@@ -58,6 +58,7 @@ var actions = []namedAction{
 	{"fill-disk", 2, (*schedule).fillDisk},
 	{"damage-notices", 3, (*schedule).damageNotices},
 	{"tighten-policy", 1, (*schedule).tightenPolicy},
+	{"break-program", 3, (*schedule).breakProgram},
 	{"back-up", 3, (*schedule).backUp},
 	{"restore", 3, (*schedule).restore},
 }

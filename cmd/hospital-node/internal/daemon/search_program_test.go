@@ -6,8 +6,10 @@ import (
 	"bytes"
 	"encoding/binary"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"net"
 	"os"
@@ -16,6 +18,7 @@ import (
 	"testing"
 
 	"consilium/internal/node/lastrun"
+	"consilium/internal/node/readiness"
 	"consilium/internal/test/require"
 	"consilium/node/trainer"
 )
@@ -38,21 +41,61 @@ var programs = []program{
 const scriptFields = `,"loop":{"epochs":2,"batch":100,"optimiser":"nesterov","momentum":0.5,"groups":[{"tensors":["w"],"rates":[1,0.5]}]},` +
 	`"scalers":[{"rows":40,"digest":"x","columns":[{"count":40,"mean":60,"variance":9,"uncommon":30}]}]`
 
-// servePrograms plays the sandbox of docs/reference/programs.md until the test ends, and returns the setting `program` for it. It must be called
-// outside virtual time: the clock would stand still for as long as a goroutine of the bubble waited for a connection or a child process.
-func servePrograms(t *testing.T) (setting string) {
+// sandbox plays that of docs/reference/programs.md for all hospitals. Each reaches it by a link of its own, which a fault can remove.
+type sandbox struct {
+	t        *testing.T
+	socket   string
+	failures sync.Map // by the hospital's name, how its programs fail
+}
+
+// failure is a way in which a program fails.
+type failure string
+
+const (
+	cannotStart   failure = "has no sandbox"
+	crashes       failure = "has a program that crashes" // from the second round of training on
+	crashesAtOnce failure = "has a program that crashes at once"
+	reportsError  failure = "has a program that reports an error" // likewise from the second round on
+)
+
+// setting returns the setting `program` of a hospital, whose programs work from now on.
+func (b *sandbox) setting(hospital string) string {
+	b.mend(hospital)
+	return "unix:" + b.link(hospital)
+}
+
+func (b *sandbox) link(hospital string) string { return b.socket + "-" + hospital }
+
+func (b *sandbox) fail(hospital string, how failure) {
+	b.failures.Store(hospital, how)
+	if how == cannotStart {
+		require.NoError(b.t, os.Remove(b.link(hospital)))
+	}
+}
+
+func (b *sandbox) mend(hospital string) {
+	b.failures.Delete(hospital)
+	if err := os.Symlink(b.socket, b.link(hospital)); !errors.Is(err, fs.ErrExist) {
+		require.NoError(b.t, err)
+	}
+}
+
+// servePrograms runs a sandbox until the test ends. It must be called outside virtual time: the clock would stand still for as long as a
+// goroutine of the bubble waited for a connection or a child process.
+func servePrograms(t *testing.T) *sandbox {
 	folder, err := os.MkdirTemp("", "") // the path of t.TempDir may be too long for a socket
 	require.NoError(t, err)
 	path := filepath.Join(folder, "program.sock")
 	listener, err := net.Listen("unix", path)
 	require.NoError(t, err)
 
+	b := &sandbox{t: t, socket: path}
 	var running sync.WaitGroup
 	running.Go(func() {
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
 			running.Go(func() {
 				defer conn.Close()
-				serveProgram(conn)
+				b.serve(conn)
 			})
 		}
 	})
@@ -61,17 +104,19 @@ func servePrograms(t *testing.T) (setting string) {
 		running.Wait()
 		require.NoError(t, os.RemoveAll(folder))
 	})
-	return "unix:" + path
+	return b
 }
 
 // request has the fields that programs read of a node's frames.
 type request struct {
-	Bytes   int
-	Number  int
-	Round   int
-	Train   bool
-	Result  bool
-	Private *struct {
+	Type     string
+	Hospital string
+	Bytes    int
+	Number   int
+	Round    int
+	Train    bool
+	Result   bool
+	Private  *struct {
 		Sample []int
 		Clip   float64
 	}
@@ -94,9 +139,13 @@ func reply(out io.Writer, fields string, body []byte) {
 	fmt.Fprintf(out, "{%s,\"bytes\":%d}\n%s", fields, len(body), body)
 }
 
-func serveProgram(conn net.Conn) {
+func (b *sandbox) serve(conn net.Conn) {
 	in := bufio.NewReader(conn)
 	bundle, _ := readRequest(in)
+	if bundle.Type == readiness.Frame {
+		fmt.Fprintln(conn, `{"room":-1}`)
+		return
+	}
 	start, _ := readRequest(in)
 
 	for _, p := range programs {
@@ -105,11 +154,18 @@ func serveProgram(conn net.Conn) {
 		}
 		p.announce(conn)
 		for r, ok := readRequest(in); ok; r, ok = readRequest(in) {
-			if r.Result {
+			how, _ := b.failures.Load(start.Hospital)
+			switch {
+			case r.Result:
 				endScript(conn)
 				return
+			case how == crashesAtOnce, r.Round > 1 && (how == crashes || how == cannotStart):
+				return
+			case how == reportsError && r.Round > 1:
+				reply(conn, `"type":"error","why":"the gradient is not finite"`, nil)
+			default:
+				p.update(conn, r, start.Number)
 			}
-			p.update(conn, r, start.Number)
 		}
 	}
 }
