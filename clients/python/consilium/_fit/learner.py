@@ -1,5 +1,5 @@
 """A hospital's part of consilium.fit: the gradient and the metrics of a model, accumulated over micro-batches and ranks."""
-import contextlib, math
+import contextlib, functools, math, sys
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple, Optional
 
@@ -11,6 +11,7 @@ from .._data.batches import Examples
 from .._model import groupnorm, state
 from .._node.arrays import array
 from . import devices
+from .joint_norm import JointNorms
 from .lightning import Progress
 
 EVALUATION_BATCH = 64  # without a micro_batch
@@ -103,6 +104,7 @@ class Learner:
         self.rates: dict[str, float] = {}  # factors of the learning rate, by tensor
         self.has_frozen_statistics = False  # every BatchNorm stays in evaluation mode
         self._own_optimiser: Any = None
+        self._norms: Optional[JointNorms] = None  # from the first round that has joint averages
         self._weights, self._own = self._parameters("weight", "own"), self._parameters("own")
 
         # from_pretrained returns a model wholly in evaluation mode, which says nothing about its parts.
@@ -129,6 +131,11 @@ class Learner:
             if isinstance(module, groupnorm.BatchNorm):
                 module.training = False
         return self.model
+
+    def batch_norms(self) -> list[Any]:
+        """The layers that take the statistics of a batch. Without running statistics, a BatchNorm does so even in evaluation mode."""
+        return [layer for layer in self.train_mode().modules()
+                if isinstance(layer, groupnorm.BatchNorm) and (layer.training or layer.running_mean is None)]
 
     def precision(self) -> contextlib.AbstractContextManager[Any]:
         return devices.autocast(self._device_type, self.autocast)
@@ -190,6 +197,33 @@ class Learner:
 
     def backward(self, share: int, seed: int) -> BatchTotals:
         """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank."""
+        factor, totals = self._accumulate(share, seed, JointNorms([]))
+        self._combine_ranks(factor)
+        return totals
+
+    def backward_jointly(self, share: int, seed: int, number: int, averages: np.ndarray) -> BatchTotals:
+        """Is backward in the round with that number, with the joint averages of the BatchNorm layers. It overwrites these with this
+        hospital's contribution to the next ones."""
+        norms = self._norms = self._norms or JointNorms(self.batch_norms())
+        if sum(norms.sizes) != len(averages):
+            raise SystemExit("the model has other BatchNorm layers in training mode than when it was packed: let none depend on the data")
+
+        values = torch.tensor(averages, device=next(self.model.parameters()).device)
+        try:
+            with norms.one_round(number, values):
+                factor, totals = self._accumulate(share, seed, norms)
+        except RuntimeError:  # as from a gradient penalty that the trial has not met; an error of the program's own is raised again
+            totals = self.backward(share, seed)
+            _log_local_round()
+            return totals
+
+        self._combine_ranks(factor)
+        torchrun.add(values)
+        averages[:] = array(values) / torchrun.COUNT
+        return totals
+
+    def _accumulate(self, share: int, seed: int, norms: JointNorms) -> tuple[float, BatchTotals]:
+        """Computes this rank's gradient, and returns its factor in the hospital's."""
         self.train_mode()
         self.zero_grad()
         order = sample_order(len(self.learn), seed)
@@ -202,18 +236,18 @@ class Learner:
             chosen, order = order[:share - used].tolist(), order[share - used:]
             examples, denominator = 0, 0.0
             for batch in self.learn.batches(chosen, seed, self.micro_batch):
+                norms.examples = len(batch.indices)
                 loss = self.loss(batch.data, len(batch.indices))
                 examples, denominator = examples + len(batch.indices), denominator + loss.denominator
                 if loss.denominator:  # otherwise all targets are ignored, and the mean is NaN
                     unit = unit or loss.denominator  # keeps the gradients within the range of 16-bit floats
-                    (loss.mean * (loss.denominator / unit)).backward()
+                    norms.backward(loss.mean * (loss.denominator / unit), len(batch.indices) / unit)
                     has_nan_loss |= bool(loss.mean.isnan())
 
             for rank_examples, rank_denominator in torchrun.gather((examples, denominator)):
                 used, total = used + rank_examples, total + rank_denominator
 
-        self._combine_ranks(unit / total if total else 0)
-        return BatchTotals(used, total / max(used, 1), has_nan_loss)
+        return unit / total if total else 0, BatchTotals(used, total / max(used, 1), has_nan_loss)
 
     def _combine_ranks(self, factor: float) -> None:
         """Sums the ranks' gradients, each times its factor, and averages their running statistics."""
@@ -259,6 +293,11 @@ class Learner:
 
     def _parameters(self, *kinds: str) -> list[Any]:
         return [value for value in self._tensors(*kinds) if value.requires_grad]
+
+
+@functools.cache
+def _log_local_round() -> None:
+    print("consilium: a step has failed with joint statistics in BatchNorm, so such steps use this hospital's own", file=sys.stderr)
 
 
 def sample_order(examples: int, seed: int) -> np.ndarray:

@@ -62,7 +62,7 @@ class Setup:
 
     def _prepare_model(self) -> None:
         model, study, norm = self.model, self.study, self.arguments.norm
-        if norm and study.inspect and groupnorm.scripted(model):
+        if norm in ("group", "freeze") and study.inspect and groupnorm.scripted(model):
             raise SystemExit(f'norm="{norm}" cannot change a BatchNorm within TorchScript: pass the model without torch.jit.script or trace')
         self.replaced_norms = groupnorm.replace(model, norm, keep_layers=not self._is_old_model)
 

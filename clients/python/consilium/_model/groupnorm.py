@@ -24,8 +24,8 @@ def _apply_children(layer: nn.Module, x: torch.Tensor) -> torch.Tensor:
 def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> dict[nn.Module, nn.Module]:
     """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift, and returns {new layer: old
     layer}. Without keep_layers, the layers inside a subclass of BatchNorm are dropped, as in the models that release 0.3.0 trained."""
-    if norm not in (None, "group", "freeze"):
-        raise ValueError(f'norm={norm!r} is not supported: expected "group", "freeze" or None')
+    if norm not in (None, "group", "freeze", "local"):
+        raise ValueError(f'norm={norm!r} is not supported: expected "group", "freeze", "local" or None')
 
     replaced = {}
     # Unlike named_children, _modules lists a layer under each of its names if it is used twice.

@@ -1,0 +1,40 @@
+"""Finds out, while a program is packed, whether its BatchNorm layers can normalise jointly."""
+from typing import Any, Optional
+
+import torch
+
+from .._fit.joint_norm import JointNorms
+from .._fit.learner import Learner
+from .._model import groupnorm
+from .pooling import describe_batch_norm, trial_batch
+
+MAX_LAYERS = 2000
+
+
+def offer_joint_norms(learner: Learner) -> Optional[dict[str, Any]]:
+    """The table [joint_norms] of program.toml, or None. It may change the model's buffers."""
+    layers = learner.batch_norms()
+    if not 0 < len(layers) <= MAX_LAYERS or not len(learner.learn) or "own" in learner.kinds.values():
+        return None
+    if any(layer.running_mean is None for layer in layers) or any(layer.training for layer in groupnorm.scripted(learner.model)):
+        return None
+
+    norms = JointNorms(layers)
+    try:
+        if not _takes_joint_step(learner, norms, layers):
+            return None
+    except Exception:  # as for a gradient penalty; the other checks report a step that fails by itself
+        return None
+    finally:
+        learner.zero_grad()
+    return dict(channels=norms.channels, otherwise=describe_batch_norm(layers))
+
+
+def _takes_joint_step(learner: Learner, norms: JointNorms, layers: list[Any]) -> bool:
+    """A layer that moves its running mean during the round has bypassed the function that JointNorms replaces."""
+    indices = trial_batch(learner)[:learner.micro_batch]
+    before = [layer.running_mean.clone() for layer in layers]
+
+    with norms.one_round(1, torch.zeros(sum(norms.sizes), device=before[0].device)):
+        norms.backward(learner.loss(learner.learn.load(indices, 0), len(indices)).mean, 1.0)
+        return all(torch.equal(layer.running_mean, mean) for layer, mean in zip(layers, before))
