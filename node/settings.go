@@ -40,7 +40,8 @@ type Settings struct {
 	Data         string   `toml:"data,omitempty"`
 	Metrics      string   `toml:"metrics,omitempty"`
 
-	Program string `toml:"program,omitempty"`
+	Program  string   `toml:"program,omitempty"`
+	Archives []string `toml:"archives,omitempty"`
 
 	Page      string   `toml:"page,omitempty"`
 	PageURL   string   `toml:"page_url,omitempty"`
@@ -83,6 +84,8 @@ var explanations = []Explanation{
 		Example: `"127.0.0.1:7412"`},
 	{Key: "program", Meaning: "how to run the training programs of studies: the socket of a sandbox, or an " +
 		"interpreter's command", Default: "this hospital runs none", Example: `"unix:/run/consilium/program.sock"`},
+	{Key: "archives", Meaning: "folders that are bound read-only into the sandbox, where every program can read them; a study's folder " +
+		"below one is not copied", Default: "none", Example: `["/srv/archive"]`},
 	{Key: "page", Meaning: "HOST:PORT of the web page for approving studies, or \"off\"",
 		Default: "127.0.0.1:7411, or a free port when that is taken", Example: `"off"`},
 	{Key: "page_url", Meaning: "public URL of the page, behind the hospital's reverse proxy", Default: "this machine only",
@@ -179,6 +182,10 @@ func ReadSettings(home string) (s Settings, err error) {
 	}
 	if err := s.checkNotifyOn(); err != nil {
 		return s, fmt.Errorf("%s: line %d: %w", file, strict.Line(string(data), "notify_on"), err)
+	}
+	if i := slices.IndexFunc(s.Archives, func(folder string) bool { return !filepath.IsAbs(folder) }); i >= 0 {
+		return s, fmt.Errorf("%s: line %d: the archive %q is not a full path: name it from the top, as in /srv/archive", file,
+			strict.Line(string(data), "archives"), s.Archives[i])
 	}
 
 	if s.Data != "" && !filepath.IsAbs(s.Data) {

@@ -120,6 +120,7 @@ func proposeStudy(ctx context.Context, a *cli.App, f *studycmd.Flags, file strin
 			strings.Join(lacks, "\n  "))
 	}
 
+	f.WarnOfWrites(a)
 	shown, err := client.Propose(ctx, service.Wanted{
 		Person: cmp.Or(f.As, cli.PersonName()),
 		Files:  files,
@@ -131,7 +132,7 @@ func proposeStudy(ctx context.Context, a *cli.App, f *studycmd.Flags, file strin
 	if err != nil {
 		return nil, unproposedError{err, file}
 	}
-	f.WarnOfOuterFolder(a, shown.Provenance.ReadsAt)
+	f.WarnOfReach(a, shown.Provenance)
 	return studycmd.ReportProposal(a, shown), nil
 }
 

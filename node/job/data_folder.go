@@ -5,25 +5,49 @@ import (
 	"path/filepath"
 
 	"consilium/internal/node/reads"
+	"consilium/node"
 	"consilium/node/trainer"
 )
 
-// provideData gives a program the folder that this hospital has named for the study, and removes the data that a crash has left in its
-// working folder. A home that was restored may lack the name, or the machine the folder.
-func (j *Job) provideData(place *trainer.Place) (err error) {
-	if err := reads.RemoveStages(filepath.Join(j.dir(), programFolder)); err != nil || !j.Study.ExternalReads().IsFolder() || j.Helps() {
-		return err
-	}
-	if place.DataFolder, err = reads.Granted(j.dir()); err != nil {
+// provideData has each launch of a program pass admit, and removes the data that a crash has left in its working folder. program is the
+// setting that place was made from, which holds until the study is resumed.
+func (r *run) provideData(place *trainer.Place, program string) error {
+	if err := reads.RemoveStages(filepath.Join(r.dir(), programFolder)); err != nil || r.Helps() {
 		return err
 	}
 
-	command := fmt.Sprintf("`hospital-node study approve %s --folder DIR`", j.Study.Name)
-	if place.DataFolder == "" {
-		return fmt.Errorf("this home does not know which folder the program may read: name it with %s", command)
+	place.Admit = func() (reads.Data, error) { return r.admit(program) }
+	_, err := place.Admit()
+	return err
+}
+
+// admit refuses a launch that needs a new approval, and returns the folder that this hospital has named for the study, if it reads one.
+// A home that was restored may lack the name, or the machine the folder.
+func (r *run) admit(program string) (data reads.Data, err error) {
+	settings, err := node.ReadSettings(r.Home) // the sandbox sees a new archive at once
+	if err != nil {
+		return data, err
 	}
-	if err := reads.CheckFolder(place.DataFolder, j.Home, place.Command); err != nil {
-		return fmt.Errorf("%w. If the data have moved, use %s", err, command)
+	site := reads.NewSite(r.Home, program, settings.Archives)
+
+	// Whoever starts a study by hand, or holds all its data, has no approval to repeat.
+	approve := "hospital-node study approve " + r.Study.Name
+	if err := site.CheckApproval(r.dir()); err != nil && r.Person == "" && !r.Together {
+		return data, fmt.Errorf("%w, approve the study again: `%s`", err, approve)
 	}
-	return nil
+	if !r.Study.ExternalReads().IsFolder() {
+		return data, nil
+	}
+
+	folder, err := reads.Granted(r.dir())
+	if err != nil {
+		return data, err
+	}
+	if folder == "" {
+		return data, fmt.Errorf("this home does not know which folder the program may read: name it with `%s --folder DIR`", approve)
+	}
+	if data, err = site.Provide(folder); err != nil {
+		return data, fmt.Errorf("%w. If the data have moved, use `%s --folder DIR`", err, approve)
+	}
+	return data, nil
 }

@@ -10,6 +10,8 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/holdout"
 	"consilium/internal/model/recoding"
+	"consilium/internal/node/reads"
+	"consilium/node"
 	"consilium/node/memory"
 	"consilium/node/policy"
 	"consilium/node/rounds"
@@ -77,10 +79,16 @@ func (j *Job) About() (all []string) {
 func (questions) about(j *Job) []string { return []string{j.aboutPatients()} }
 
 func (program) about(j *Job) []string {
-	if j.Patients == nil && !j.Helps() { // the program finds its data by itself, and this node does not know them
-		return nil
+	var all []string
+	if j.Patients != nil || j.Helps() { // otherwise the program finds its data by itself, and this node does not know them
+		all = append(all, j.aboutPatients())
 	}
-	return []string{j.aboutPatients()}
+
+	settings, _ := node.ReadSettings(j.Home) // the study cannot run without them
+	if archives := reads.NewSite(j.Home, settings.Program, settings.Archives).DescribeArchives(); archives != "" && !j.Helps() {
+		all = append(all, archives)
+	}
+	return all
 }
 
 func (j *Job) aboutPatients() string {

@@ -20,8 +20,15 @@ type folderChoice struct {
 	spec *study.Study
 }
 
-func (c folderChoice) isNeeded() bool {
-	return c.spec.ExternalReads().IsFolder() && !c.spec.Helps(c.Roster.Name(c.Self))
+func (c folderChoice) runsProgram() bool {
+	return c.spec.Kind() == study.Program && !c.spec.Helps(c.Roster.Name(c.Self))
+}
+
+func (c folderChoice) isNeeded() bool { return c.runsProgram() && c.spec.ExternalReads().IsFolder() }
+
+func (c folderChoice) site() (reads.Site, error) {
+	settings, err := node.ReadSettings(c.Home)
+	return reads.NewSite(c.Home, settings.Program, settings.Archives), err
 }
 
 func (c folderChoice) dir() string { return node.StudyDir(c.Home, c.spec.Hash()) }
@@ -38,11 +45,11 @@ func (c folderChoice) check(folder string) error {
 			c.spec.ExternalReads().Path)
 	}
 
-	settings, err := node.ReadSettings(c.Home)
+	site, err := c.site()
 	if err != nil {
 		return err
 	}
-	return reads.CheckFolder(folder, c.Home, words.SplitCommand(settings.Program))
+	return site.Check(folder)
 }
 
 // checkReply is check for a study that may have been approved already. Its folder can then be corrected until it starts, and later only
@@ -62,20 +69,25 @@ func (c folderChoice) checkReply(reply Reply, isDecided bool, state proposal.Sta
 	return nil
 }
 
-// grant stores a folder that check has accepted. Links are resolved, so that none can redirect the study later.
+// grant stores what an approval lets the program read: the hospital's archives, and a folder that check has accepted, or "".
 func (c folderChoice) grant(folder string) error {
-	if folder == "" {
+	if !c.runsProgram() {
 		return nil
 	}
-	resolved, err := filepath.EvalSymlinks(folder)
+	site, err := c.site()
 	if err != nil {
 		return err
 	}
-	return reads.Grant(c.dir(), resolved)
+	return site.Approve(c.dir(), folder)
 }
 
-// describe adds what approvers read about the folder.
+// describe adds what approvers read about the archives and the folder.
 func (c folderChoice) describe(p *catalogue.Provenance) {
+	if !c.runsProgram() {
+		return
+	}
+	site, _ := c.site() // the study cannot run without settings, and says so
+	p.Archives = site.DescribeArchives()
 	if !c.isNeeded() {
 		return
 	}
@@ -86,5 +98,8 @@ func (c folderChoice) describe(p *catalogue.Provenance) {
 		fmt.Sprintf("The program reads everything in %s.", cmp.Or(words.Printable(granted), "the folder that you name when you approve")),
 		"No dictionary or disclosure rule applies to a folder. Remove patients who objected.",
 		fmt.Sprintf("The program finds the folder's contents at %s/. Leave them unchanged until the study has ended.", p.ReadsAt),
+	}
+	if !site.HasSandbox() {
+		p.Folder = append(p.Folder, reads.LinksRisk, reads.LinksRemedy)
 	}
 }

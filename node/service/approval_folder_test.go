@@ -10,6 +10,7 @@ import (
 	"consilium/internal/node/reads"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node"
 	"consilium/node/proposal"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
@@ -57,6 +58,7 @@ func TestAHospitalNamesItsFolderForOneStudy(t *testing.T) {
 	expect(approve(1, shown.Hash, ""), "--folder DIR")
 	expect(approve(1, shown.Hash, f.Homes[1]), "overlaps the node's home")
 	expect(f.read(1, shown.Hash).Text, "No dictionary or disclosure rule applies")
+	expect(f.read(1, shown.Hash).Text, "can overwrite or delete")
 
 	// The second hospital's first folder is gone when it restarts, so it names another while the study runs.
 	require.NoError(t, os.CopyFS(folders[1]+"-old", os.DirFS(folders[1])))
@@ -81,4 +83,31 @@ func TestAHospitalNamesItsFolderForOneStudy(t *testing.T) {
 	again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
 	require.NoError(t, err)
 	expect(approve(1, again.Hash, ""), "--folder DIR")
+}
+
+// The study reads no folder, and the archive is listed between this hospital's approval and the start.
+func TestAStudyWaitsForAnApprovalThatNamesTheArchive(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newRealFederation(t, 3)
+	files, _ := f.folderStudy()
+	bundle, err := trainer.ParseBundle(files["program.toml"])
+	require.NoError(t, err)
+	bundle.Reads = nil
+	files["program.toml"] = bundle.Encode()
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files})
+	require.NoError(t, err)
+
+	settings := "name = 'x'\nprogram = 'unix:/no/sandbox'\narchives = ['/srv/ct']\n"
+	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], "config.toml"), []byte(settings), 0o600))
+	if text := f.read(0, shown.Hash).Text; !strings.Contains(text, "can read everything in /srv/ct") {
+		t.Errorf("approvers do not read of the archive:\n%s", text)
+	}
+	f.answerAll("ecg", 1, 2)
+	f.look(0, shown.Hash, func(l *Listed) bool { return strings.Contains(l.Now, "whole archive /srv/ct") })
+
+	f.answer(0, shown.Hash, true)
+	site := reads.NewSite(f.Homes[0], "unix:/no/sandbox", []string{"/srv/ct"})
+	require.NoError(t, site.CheckApproval(node.StudyDir(f.Homes[0], shown.Spec.Hash())))
 }

@@ -140,6 +140,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Patients", patients},
 		{"Table", joinLines(shown.Provenance.Table, shown.Provenance.Replaced, shown.Provenance.Stale)},
 		{"Your folder", joinLines(shown.Provenance.Folder...)},
+		{"Archives", shown.Provenance.Archives},
 		{"Limits", strings.Join(j.Limits(), "\n")},
 		{"Earlier", strings.Join(j.Earlier(), "\n")},
 		{"Asked before", strings.Join(shown.Repeats, "\n")},

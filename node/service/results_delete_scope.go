@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/node/lastrun"
 	"consilium/internal/node/resultdir"
 	"consilium/internal/node/studyfiles"
 	"consilium/node"
@@ -122,6 +123,9 @@ func (d deletion) describe(scope studyfiles.Scope) (studyfiles.Deletion, error) 
 	}
 	for _, path := range paths {
 		shown.Bytes += studyfiles.Size(path)
+		if path == filepath.Join(d.dir, lastrun.FilesFolder) && !slices.ContainsFunc(spared, func(s studyfiles.Spared) bool { return s.Path == path }) {
+			shown.ScriptFiles = d.relative(path)
+		}
 		shown.OwnTensors = shown.OwnTensors || filepath.Base(path) == trainer.OwnFile
 		shown.Predictions = shown.Predictions || filepath.Base(path) == results.PredictionsFile
 	}

@@ -35,7 +35,8 @@ func TestDeletedResultsStayDeleted(t *testing.T) {
 
 		folder := e.until(0, endingName, "has results", func(l Listed) bool { return l.Results != "" }).Results
 		kept := []string{filepath.Join(folder, "notes.txt"), filepath.Join(e.dir(0), "notes.txt"), filepath.Join(e.dir(0), "begun")}
-		gone := []string{filepath.Join(folder, "predictions.json"), filepath.Join(e.dir(0), "own.safetensors"), filepath.Join(e.dir(0), "program")}
+		gone := []string{filepath.Join(folder, "predictions.json"), filepath.Join(e.dir(0), "own.safetensors"), filepath.Join(e.dir(0), "program"),
+			filepath.Join(e.dir(0), "program-files"), filepath.Join(e.dir(0), "scaler-digest")}
 		for _, file := range slices.Concat(kept, gone) {
 			require.NoError(t, os.WriteFile(file, nil, 0o600))
 		}
@@ -43,7 +44,8 @@ func TestDeletedResultsStayDeleted(t *testing.T) {
 
 		time.Sleep(idleInterval)
 		d, err := e.delete(0, endingName, false)
-		if err != nil || !d.OwnTensors || !d.Predictions || d.WorkingFolder == "" || !slices.Equal(d.Lacking, []string{"h4"}) || !exists(gone[0]) {
+		if err != nil || !d.OwnTensors || !d.Predictions || d.WorkingFolder == "" || d.ScriptFiles == "" ||
+			!slices.Equal(d.Lacking, []string{"h4"}) || !exists(gone[0]) {
 			t.Fatalf("before the confirmation: %+v, %v", d, err)
 		}
 		_, err = e.delete(0, d.Hash, true)

@@ -62,3 +62,35 @@ func TestAFolderThatTheSandboxShowsToAllIsRefused(t *testing.T) {
 	}
 	require.NoError(t, reads.CheckHidden(cfg.Command, filepath.Join(cfg.DataFolder, "out of reach")))
 }
+
+// A trial has neither a log nor a private folder, and the next launch follows at once.
+func TestAnOverwrittenOriginalHoldsTheNextLaunch(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for _, isTrial := range []bool{false, true} {
+		folder := t.TempDir()
+		volume := filepath.Join(folder, "volume")
+		require.NoError(t, os.WriteFile(volume, nil, 0o600))
+		require.NoError(t, os.Truncate(volume, 257<<20))
+
+		cfg := Config{Place: Place{Command: []string{"sh"}, Folder: t.TempDir()}, Keep: t.TempDir()}
+		keep := cfg.Keep
+		cfg.Admit = func() (reads.Data, error) { return reads.Data{Folder: folder}, reads.Site{}.CheckApproval(keep) }
+		if isTrial {
+			cfg = cfg.forTrial()
+		}
+		b := &Bundle{
+			Run:   append([]string{"run.sh"}, trainertest.Command()...),
+			Files: []File{{"run.sh", `echo >>data/volume && exec "$@"`}},
+			Reads: &reads.Spec{Path: "data"},
+		}
+		p, _, err := cfg.handshake(t.Context(), b, Start{})
+		require.NoError(t, err)
+		p.kill()
+
+		if _, err := cfg.launchWithData(b); err == nil || !strings.Contains(err.Error(), "may have overwritten") {
+			t.Errorf("trial %t: the next launch gets %v, want it held", isTrial, err)
+		}
+		<-p.exited
+	}
+}

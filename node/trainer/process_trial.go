@@ -7,13 +7,15 @@ import (
 	"sync"
 
 	"consilium/internal/base/workdir"
+	"consilium/internal/node/reads"
 )
 
 // A trial is a run of a program whose results enter no sum. It often gets an altered table, so nothing that it writes may reach the
 // training or another trial. Each one has a new working folder and TMPDIR, which are removed when it ends.
 
-// forTrial returns a configuration whose runs are trials. They log nothing and save no tensors.
+// forTrial returns a configuration whose runs are trials. They save no tensors, and log nothing but changes to the hospital's files.
 func (cfg Config) forTrial() Config {
+	cfg.changes = cfg.changeLog()
 	cfg.Log = nil
 	cfg.Logger = nil
 	cfg.Keep = ""
@@ -50,7 +52,7 @@ func (p Place) launchTrial(b *Bundle) (_ *process, err error) {
 		return nil, err
 	}
 	if len(b.Files) > 0 { // Folder may be the only file system that a launcher such as srun shares with its machines
-		working, err = os.MkdirTemp(p.Folder, ".trial-")
+		working, err = reads.NewTrialFolder(p.Folder, temp)
 		p.Folder = working
 	} else {
 		p, err = p.clonedInto(temp)

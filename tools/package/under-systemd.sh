@@ -39,11 +39,15 @@ done
 cp /check/probe.py .
 hospital-node program check -- python3 probe.py >/dev/null
 
-# approve NAME SETTING: a study of probe.py, from root's own folder, which all approve.
-approve() {
+# propose NAME SETTING [FLAG]: a study of probe.py, from root's own folder.
+propose() {
   printf 'name = "%s"\nrounds = 2\n[program]\nfile = "program.toml"\n[program.settings]\n%s\n' "$1" "$2" >"$1.toml"
-  at bern study propose "$1.toml" --quiet >/dev/null
-  for n in aachen chur; do eventually at $n study approve "$1"; done
+  at bern study propose "$1.toml" --quiet "${@:3}" >/dev/null
+}
+# approve NAME SETTING [FOLDER]: such a study, which all approve, each with its subfolder of FOLDER.
+approve() {
+  propose "$1" "$2" ${3:+"--folder=$3/bern"}
+  for n in aachen chur; do eventually at $n study approve "$1" ${3:+"--folder=$3/$n"}; done
 }
 no_programs() { [ -z "$(systemctl list-units --no-legend --state=active,activating,deactivating 'consilium-program@*')" ]; }
 
@@ -59,11 +63,43 @@ approve granted 'readable = ["/data/xrays/1.png", "/opt/library.py"]'
 at bern study watch granted --timeout 3m >/dev/null 2>&1 || fail "the grant of docs/reference/programs.md does not show that folder alone"
 at aachen record export granted >/dev/null && [ -s granted.zip ] || fail "root gets no export in its own folder"
 
+# The folder in the archive is far too large to copy.
+usermod -aG radiology hospital-node
+systemctl restart hospital-node hospital-node@bern hospital-node@chur
+for n in bern aachen chur; do
+  for folder in /srv/{exports,archive}/$n; do
+    mkdir -p "$folder/train"
+    echo $n >"$folder/train/name"
+  done
+  eventually at $n study list
+done
+truncate -s 1T /srv/archive/aachen/volume.nii
+(cd /srv/archive/aachen/train && seq 200000 | xargs touch)
+chgrp radiology /srv/{exports,archive}
+chmod 750 /srv/{exports,archive}
+hospital-node program check --reads data --folder /srv/exports/bern -- python3 probe.py >/dev/null
+approve copied 'in_place = false' /srv/exports
+at bern study watch copied --timeout 3m >/dev/null 2>&1 || fail "the sandbox gets no copy of a folder"
+
+propose early 'in_place = false' --folder /srv/exports/bern
+echo 'BindReadOnlyPaths=-/srv/archive' >>/etc/systemd/system/consilium-program@.service.d/override.conf
+systemctl daemon-reload
+for n in bern aachen chur; do echo 'archives = ["/srv/archive"]' >>"${home[$n]}/config.toml"; done
+for n in aachen chur; do eventually at $n study approve early --folder /srv/exports/$n; done
+names_archive() { at bern study list early | tr -s ' \n' ' ' | grep 'whole archive /srv/archive'; }
+eventually names_archive
+at bern study approve early >/dev/null 2>&1
+at bern study watch early --timeout 3m >/dev/null 2>&1 || fail "a second approval does not admit the archive"
+
+approve in-place 'in_place = true' /srv/archive
+at bern study watch in-place --timeout 3m >/dev/null 2>&1 || fail "the sandbox does not read an archive in place"
+
+hospital-node program check -- python3 probe.py >/dev/null
 approve lacking 'module = "monai"'
 eventually grep -rq 'ModuleNotFoundError for the module monai' "${home[aachen]}/studies" --include=program.log
 systemctl stop hospital-node 'hospital-node@*'
 eventually no_programs
 [ -z "$(systemctl list-units --no-legend --failed 'consilium*' 'hospital-node*')" ] || fail "units have failed: $(systemctl --failed)"
 
-echo "under $(systemctl --version | head -n 1): three services, a sealed sandbox, a granted folder, a missing module, no failed unit"
+echo "under $(systemctl --version | head -n 1): three services, a sealed sandbox, a granted folder, a copy, an archive, a missing module, no failed unit"
 touch /report/passed

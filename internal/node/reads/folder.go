@@ -3,6 +3,7 @@ package reads
 import (
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path"
@@ -11,47 +12,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/account"
-	"consilium/internal/base/durable"
 )
-
-// grantFile, in a study's folder of the home, has the path of the folder that the hospital has named for that study.
-const grantFile = "data-folder"
-
-// Grant records the folder that a study may read. dir is the study's folder in the home, and so depends on its hash.
-func Grant(dir, folder string) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	return durable.WriteFile(filepath.Join(dir, grantFile), []byte(folder), 0o600)
-}
-
-// Granted returns what Grant has recorded, or "".
-func Granted(dir string) (string, error) {
-	folder, err := durable.ReadFile(filepath.Join(dir, grantFile))
-	return string(folder), err
-}
-
-// CheckFolder refuses a folder that the node of a home cannot, or must not, hand to a program. command is the home's setting program.
-func CheckFolder(folder, home string, command []string) error {
-	if !filepath.IsAbs(folder) {
-		return fmt.Errorf("%q is not a full path: name the folder from the top, as in /srv/studies/ecg", folder)
-	}
-	resolved, err := resolve(folder)
-	if err != nil {
-		return unreadable(folder, err)
-	}
-	if home, err = resolve(home); err != nil {
-		return err
-	}
-	if account.Within(resolved, home) || account.Within(home, resolved) {
-		return fmt.Errorf("%s overlaps the node's home, which has its keys and other studies: name a folder with only this study's data", folder)
-	}
-
-	if _, err := list(folder); err != nil {
-		return err
-	}
-	return CheckHidden(command, resolved)
-}
 
 // Locate returns the part of a rehearsal's folder that belongs at a path. That folder may be laid out like the author's project, as
 // ward/data is for ../data, or like a part of it, as ward/train is for data/train, or have the data at its top.
@@ -96,31 +57,55 @@ type entry struct {
 	parents  []string // the originals of the folders on the way
 }
 
-// list returns a folder's contents, breadth first. It follows the links that stay inside, and refuses any other.
-func list(folder string) ([]entry, error) {
+// list returns what visit visits.
+func list(folder string) (all []entry, err error) {
+	err = visit(folder, func(e entry) { all = append(all, e) })
+	return all, err
+}
+
+// visit goes through a folder's contents, breadth first. It follows the links that stay inside, and refuses any other.
+func visit(folder string, see func(entry)) error {
 	top, err := resolve(folder)
 	if err != nil {
-		return nil, unreadable(folder, err)
+		return unreadable(folder, err)
 	}
 
-	all, err := entry{original: top}.children(top)
-	for i := 0; err == nil && i < len(all); i++ {
-		if all[i].IsDir() {
-			var more []entry
-			more, err = all[i].children(top)
-			all = append(all, more...)
+	for queue := []entry{{original: top}}; len(queue) > 0; queue = queue[1:] {
+		children, err := queue[0].children(top)
+		switch {
+		case errors.Is(err, errStrayLink):
+			return fmt.Errorf("%s has %w: replace it by a copy or a hard link (`find -type l` lists the links)", folder, err)
+		case err != nil:
+			return unreadable(folder, err)
+		case len(children) == 0 && queue[0].name == "":
+			return empty(folder)
 		}
+
+		for _, child := range children {
+			see(child)
+			if child.IsDir() {
+				queue = append(queue, child)
+			}
+		}
+	}
+	return nil
+}
+
+// checkTop refuses a folder that is missing or empty, in a time that does not depend on its size.
+func checkTop(folder string) error {
+	top, err := os.Open(folder)
+	if err == nil {
+		defer top.Close()
+		_, err = top.Readdirnames(1)
 	}
 
 	switch {
-	case errors.Is(err, errStrayLink):
-		return nil, fmt.Errorf("%s has %w: replace it by a copy or a hard link (`find -type l` lists the links)", folder, err)
+	case errors.Is(err, io.EOF):
+		return empty(folder)
 	case err != nil:
-		return nil, unreadable(folder, err)
-	case len(all) == 0:
-		return nil, fmt.Errorf("%s is empty: put the study's data there, or mount its disk", folder)
+		return unreadable(folder, err)
 	}
-	return all, nil
+	return nil
 }
 
 var errStrayLink = errors.New("a symbolic link that leads out of it, nowhere, or in a circle")
@@ -148,6 +133,10 @@ func (e entry) children(top string) (all []entry, err error) {
 		}
 	}
 	return all, nil
+}
+
+func empty(folder string) error {
+	return fmt.Errorf("%s is empty: put the study's data there, or mount its disk", folder)
 }
 
 func unreadable(folder string, err error) error {

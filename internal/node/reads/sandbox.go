@@ -3,11 +3,14 @@ package reads
 import (
 	"archive/tar"
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net"
 	"os"
+	"path"
 	"path/filepath"
 	"strings"
 	"time"
@@ -16,7 +19,7 @@ import (
 )
 
 // One sandbox serves all studies, so a folder that is mounted there is open to every study's program. The node therefore sends a copy at
-// each launch, and refuses a folder that the sandbox can reach by itself.
+// each launch, and refuses a folder that the sandbox can reach by itself. The exception is an archive: see Site.
 
 // ProbeFrame is the type of the frame that asks a sandbox whether it can reach a folder. The path follows.
 const ProbeFrame = "probe"
@@ -25,11 +28,17 @@ const (
 	hidden    = "hidden\n"
 	visible   = "visible\n"
 	probeWait = 30 * time.Second
+
+	startSandbox = "the administrator has to start consilium-program.socket, with the same release as the node"
 )
+
+func socketOf(command []string) (socket string, isSandbox bool) {
+	return strings.CutPrefix(strings.Join(command, " "), "unix:")
+}
 
 // CheckHidden refuses a folder that the sandbox shows to all programs. It does nothing unless the command is unix:SOCKET.
 func CheckHidden(command []string, folder string) error {
-	socket, isSandbox := strings.CutPrefix(strings.Join(command, " "), "unix:")
+	socket, isSandbox := socketOf(command)
 	if !isSandbox {
 		return nil
 	}
@@ -37,11 +46,25 @@ func CheckHidden(command []string, folder string) error {
 	answer, err := probe(socket, folder)
 	switch {
 	case err != nil:
-		return fmt.Errorf("the sandbox does not say whether it hides %s from other studies (%w): the administrator has to start "+
-			"consilium-program.socket, with the same release as the node", folder, err)
+		return fmt.Errorf("the sandbox does not say whether it hides %s from other studies (%w): %s", folder, err, startSandbox)
 	case answer != hidden:
 		return fmt.Errorf("the sandbox shows %s to the programs of all studies. The administrator can move the folder out of /usr and /opt, "+
-			"or take it out of BindReadOnlyPaths of consilium-program@.service: the node sends it to this study's program itself", folder)
+			"or take it out of BindReadOnlyPaths of consilium-program@.service: the node sends it to this study's program itself. "+
+			"A folder that is too large for that can be listed under archives in config.toml", folder)
+	}
+	return nil
+}
+
+// checkVisible refuses a folder of an archive that the sandbox cannot reach.
+func checkVisible(command []string, folder string) error {
+	socket, _ := socketOf(command)
+	answer, err := probe(socket, folder)
+	switch {
+	case err != nil:
+		return fmt.Errorf("the sandbox does not say whether it can read %s (%w): %s", folder, err, startSandbox)
+	case answer != visible:
+		return fmt.Errorf("the sandbox cannot read %s, which lies in an archive of config.toml: the administrator has to add that archive "+
+			"to BindReadOnlyPaths of consilium-program@.service, and a group that may read it to SupplementaryGroups", folder)
 	}
 	return nil
 }
@@ -70,14 +93,18 @@ func AnswerProbe(w io.Writer, folder string) error {
 	return err
 }
 
-// Send writes the data as a tar archive, for Stage.Receive.
+// Send writes the data as a tar archive, for Stage.Receive. A folder that is read in place becomes a single link.
 func (d Data) Send(w io.Writer) error {
+	archive := tar.NewWriter(w)
+	if d.InPlace {
+		return cmp.Or(archive.WriteHeader(&tar.Header{Typeflag: tar.TypeSymlink, Name: ".", Linkname: d.Folder}), archive.Close())
+	}
+
 	entries, err := d.entries()
 	if err != nil {
 		return err
 	}
 
-	archive := tar.NewWriter(w)
 	if d.Table != nil {
 		if err = archive.WriteHeader(&tar.Header{Name: ".", Size: int64(len(d.Table))}); err == nil {
 			_, err = archive.Write(d.Table)
@@ -120,6 +147,8 @@ func (st *Stage) Receive(r io.Reader) error {
 		case err != nil:
 		case !filepath.IsLocal(header.Name):
 			err = tar.ErrInsecurePath
+		case header.Typeflag == tar.TypeSymlink:
+			err = st.linkFolder(header.Linkname)
 		case header.Typeflag == tar.TypeDir:
 			err = st.parent.MkdirAll(st.target(header.Name), 0o700)
 		default:
@@ -129,4 +158,25 @@ func (st *Stage) Receive(r io.Reader) error {
 			return st.seal(err)
 		}
 	}
+}
+
+// linkFolder shows a folder in place. One link does that, unless the program has something of its own at the path, as it has at ".".
+// Then each file gets a link, since os.walk and Path.rglob would silently skip a linked subfolder.
+func (st *Stage) linkFolder(folder string) error {
+	if err := checkTop(folder); err != nil {
+		return err
+	}
+	if err := st.parent.MkdirAll(path.Dir(st.target(".")), 0o700); err != nil {
+		return err
+	}
+	if err := st.parent.Symlink(folder, st.target(".")); !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+
+	st.copyBudget = -1
+	entries, err := list(folder)
+	for i := 0; err == nil && i < len(entries); i++ {
+		err = st.add(entries[i])
+	}
+	return err
 }

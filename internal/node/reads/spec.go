@@ -3,7 +3,7 @@
 // A packed program records that path in a [Spec]. The data are either the rows that the node hands to the program anyway, written in the
 // layout of the author's file ([Describe], [Spec.Render]), or a folder that the hospital has named for the study ([Grant]). Each launch
 // gets a new [Stage] with the data, which are removed when the program ends. A sandbox receives them through its socket ([Data.Send]), and
-// so needs no access to any folder.
+// so needs no access to any folder but an archive ([Site]). Elsewhere a large folder is linked, and watched for changes ([ChangeLog]).
 package reads
 
 import (

@@ -19,6 +19,9 @@ import (
 type Data struct {
 	Table  []byte // from Spec.Render
 	Folder string
+
+	InPlace bool      // Folder lies in an archive, and is the path at which the sandbox sees it
+	Changes ChangeLog // of the files of Folder, where a program gets links to them
 }
 
 const (
@@ -46,7 +49,7 @@ type Stage struct {
 
 	copyBudget int64
 	given      map[string]fs.FileInfo // the files that the program has not written
-	linked     []entry
+	originals  originals
 }
 
 // NewStage makes a stage below a folder.
@@ -79,15 +82,28 @@ func (s *Spec) NewStage(parent string) (*Stage, error) {
 	return st, nil
 }
 
-// RemoveStages removes the stages that a crashed process has left below a folder.
+// trialMark precedes the number that a trial's working folder has in common with its temporary one.
+const trialMark = "-trial-"
+
+// NewTrialFolder makes a working folder below parent for a launch whose TMPDIR is temp, which has workdir.TempPrefix. RemoveStages finds
+// both after a crash. TMPDIR itself cannot lie in the home, where the paths of Python's sockets would be too long.
+func NewTrialFolder(parent, temp string) (string, error) {
+	folder := filepath.Join(parent, strings.TrimSuffix(ownPrefix, "-")+trialMark+strings.TrimPrefix(filepath.Base(temp), workdir.TempPrefix))
+	return folder, os.Mkdir(folder, 0o700)
+}
+
+// RemoveStages removes the stages and the trials' folders that a crashed process has left below a folder.
 func RemoveStages(parent string) (err error) {
 	found, _ := os.ReadDir(parent) // it need not exist
 	for _, d := range found {
 		switch child := filepath.Join(parent, d.Name()); {
 		case strings.HasPrefix(d.Name(), ownPrefix):
 		case strings.HasPrefix(d.Name(), stagePrefix):
+			if _, number, isTrial := strings.Cut(d.Name(), trialMark); isTrial {
+				err = errors.Join(err, withoutName(os.RemoveAll(filepath.Join(os.TempDir(), workdir.TempPrefix+number))))
+			}
 			err = errors.Join(err, withoutName(os.RemoveAll(child)))
-		case strings.HasPrefix(d.Name(), ".") && d.IsDir(): // the folder of a trial
+		case strings.HasPrefix(d.Name(), ".") && d.IsDir(): // the folder of a trial of release 0.15.0
 			err = errors.Join(err, RemoveStages(child))
 		}
 	}
@@ -100,6 +116,7 @@ func (st *Stage) Fill(data Data) error {
 		return st.seal(st.create(".", bytes.NewReader(data.Table)))
 	}
 
+	st.originals.log = data.Changes
 	entries, err := data.entries()
 	if err != nil {
 		return err
@@ -131,6 +148,7 @@ func (st *Stage) add(e entry) error {
 	}
 
 	st.copyBudget -= e.Size()
+	st.originals.copied = append(st.originals.copied, e)
 	file, err := os.Open(e.original)
 	if err != nil {
 		return err
@@ -146,7 +164,7 @@ func (st *Stage) link(e entry) error {
 	if err := st.parent.Symlink(e.original, st.target(e.name)); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	st.linked = append(st.linked, e)
+	st.originals.linked = append(st.originals.linked, e)
 	return nil
 }
 
@@ -207,19 +225,6 @@ func (st *Stage) walk(visit func(name string, info fs.FileInfo) error) error {
 
 func isUnchanged(before, after fs.FileInfo) bool {
 	return before != nil && before.Size() == after.Size() && before.ModTime().Equal(after.ModTime())
-}
-
-// ChangedOriginal returns a linked file of the hospital's folder that has changed since Fill, or "". st may be nil.
-func (st *Stage) ChangedOriginal() string {
-	if st == nil {
-		return ""
-	}
-	for _, e := range st.linked {
-		if now, err := os.Stat(e.original); err == nil && !isUnchanged(e, now) {
-			return e.original
-		}
-	}
-	return ""
 }
 
 // Close moves the files that the program has created or changed into the stage's parent, and removes the rest. st may be nil.

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/workdir"
 	"consilium/internal/test/require"
 )
 
@@ -58,25 +59,27 @@ func TestAProgramWritesOnlyIntoItsStage(t *testing.T) {
 	}
 }
 
-func TestAWriteThroughALinkIsNoticed(t *testing.T) {
-	parent := t.TempDir()
-	st, err := (&Spec{Path: "data"}).NewStage(parent)
-	require.NoError(t, err)
-	defer st.Close()
-	st.copyBudget = 2
-	require.NoError(t, st.Fill(Data{Folder: folderWith(t, "large", "large")}))
-
-	before := st.ChangedOriginal()
-	expectOutput(t, st.Dir, "echo r >>data/large; cat data/large", "larger")
-	if after := st.ChangedOriginal(); before != "" || filepath.Base(after) != "large" {
-		t.Errorf("%q has changed before the write and %q after it, want none and large", before, after)
-	}
-}
-
 func TestOnlyTheStagesOfACrashAreRemoved(t *testing.T) {
 	parent := folderWith(t, stagePrefix+"1/table", "", ".trial-1/"+stagePrefix+"2/table", "", ownPrefix+"3/live", "", "model", "")
 	require.NoError(t, RemoveStages(parent))
 	expectOutput(t, parent, `find . -type f -exec basename {} \; | sort`, "live model")
+}
+
+func TestAKilledTrialLeavesNoTemporaryFiles(t *testing.T) {
+	parent, temporary := t.TempDir(), t.TempDir()
+	t.Setenv("TMPDIR", temporary)
+	for _, number := range []string{"1", "2"} {
+		temp := filepath.Join(temporary, workdir.TempPrefix+number)
+		folder, err := NewTrialFolder(parent, temp)
+		require.NoError(t, err)
+		expectOutput(t, folder, "touch written"+number+"; mkdir "+temp+"; touch "+temp+"/cache"+number, "")
+		if number == "1" { // as if another process had made it
+			require.NoError(t, os.Rename(folder, strings.Replace(folder, ownPrefix, stagePrefix+"KILLED-", 1)))
+		}
+	}
+
+	require.NoError(t, RemoveStages(parent))
+	expectOutput(t, parent, `find . "$TMPDIR" -type f -exec basename {} \;`, "written2 cache2")
 }
 
 func TestAPathCannotLeaveTheStage(t *testing.T) {
@@ -91,15 +94,17 @@ func TestAFolderCannotReachTheHome(t *testing.T) {
 	top := folderWith(t, "home/studies/key", "key", "good/a", "a", "linking/a", "a", "circle/a/b", "b")
 	expectOutput(t, top, "mkdir empty; ln -s home alias; ln -s ../home linking/Miller; ln -s .. circle/a/Miller; ln -s a good/b", "")
 	home := filepath.Join(top, "home")
-	require.NoError(t, CheckFolder(filepath.Join(top, "good"), home, nil))
+	require.NoError(t, NewSite(home, "", nil).Check(filepath.Join(top, "good")))
 
 	for name, want := range map[string]string{
 		".": "overlaps", "home/studies": "overlaps", "alias": "overlaps", "linking": "symbolic link", "circle": "symbolic link",
 		"empty": "is empty", "gone": "cannot be read", "good/a": "cannot be read",
 	} {
-		err := CheckFolder(filepath.Join(top, name), home, nil)
-		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "Miller") {
-			t.Errorf("%s: %v, want %q and no file's name", name, err, want)
+		for _, site := range []Site{NewSite(home, "", nil), NewSite(home, "unix:/nowhere", []string{top})} {
+			err := site.Check(filepath.Join(top, name))
+			if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "Miller") {
+				t.Errorf("%s, with the archives %v: %v, want %q and no file's name", name, site.archives, err, want)
+			}
 		}
 	}
 }

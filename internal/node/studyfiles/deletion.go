@@ -19,6 +19,7 @@ type Deletion struct {
 	Results       string   `json:"results,omitempty"`        // the folder
 	Files         []string `json:"files"`                    // the names in that folder that are deleted
 	WorkingFolder string   `json:"working_folder,omitempty"` // of the study's program
+	ScriptFiles   string   `json:"script_files,omitempty"`   // the folder with what a script has written in its last run
 	OwnTensors    bool     `json:"own_tensors"`              // which no other hospital has
 	Predictions   bool     `json:"predictions"`              // for this hospital's patients, likewise
 	Lacking       []string `json:"lacking,omitempty"`        // members that may fetch the result, and have not said that they have it

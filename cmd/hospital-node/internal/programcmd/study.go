@@ -44,9 +44,11 @@ func checkStudyProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*studyCh
 
 	studyDir := node.StudyDir(dir, j.Study.Hash())
 	if plan.Reads.IsFolder() {
-		if cfg.DataFolder, err = f.trialFolder(studyDir, cfg.Command); err != nil {
+		data, err := f.trialFolder(studyDir)
+		if err != nil {
 			return nil, cli.BadInput(err)
 		}
+		cfg.Admit = func() (reads.Data, error) { return data, nil }
 	}
 	var end func()
 	if cfg.Folder, end, err = home.BeginTrials(ctx, dir, name, studyDir); err != nil {
@@ -83,18 +85,27 @@ func checkStudyProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*studyCh
 }
 
 // trialFolder returns the folder of --folder, or else that of the study's approval.
-func (f *CheckFlags) trialFolder(studyDir string, command []string) (string, error) {
+func (f *CheckFlags) trialFolder(studyDir string) (reads.Data, error) {
 	folder, err := reads.Granted(studyDir)
 	if f.folder != "" {
 		folder, err = filepath.Abs(f.folder)
 	}
 	if err != nil {
-		return "", err
+		return reads.Data{}, err
 	}
 	if folder == "" {
-		return "", fmt.Errorf("the program of %s reads a folder: name this hospital's with --folder DIR", f.study)
+		return reads.Data{}, fmt.Errorf("the program of %s reads a folder: name this hospital's with --folder DIR", f.study)
 	}
-	return folder, reads.CheckFolder(folder, f.home, command)
+
+	settings, err := node.ReadSettings(f.home)
+	if err != nil {
+		return reads.Data{}, err
+	}
+	site := reads.NewSite(f.home, settings.Program, settings.Archives)
+	if err := site.Check(folder); err != nil {
+		return reads.Data{}, err
+	}
+	return site.Provide(folder)
 }
 
 func (r *studyCheckReport) print(a *cli.App, isFit bool) {

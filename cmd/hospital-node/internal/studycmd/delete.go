@@ -79,6 +79,9 @@ func describeLosses(d *studyfiles.Deletion) []string {
 	if d.WorkingFolder != "" {
 		lines = append(lines, "Its program's working folder, "+d.WorkingFolder+", is deleted with all that the program has written there.")
 	}
+	if d.ScriptFiles != "" {
+		lines = append(lines, "The files that its script has saved, in "+d.ScriptFiles+", are deleted. No other hospital has them.")
+	}
 	for _, place := range d.Spared {
 		lines = append(lines, place.String())
 	}

@@ -6,7 +6,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/node/catalogue"
 	"consilium/internal/node/reads"
+	"consilium/node"
 	"consilium/node/service"
 )
 
@@ -27,11 +29,23 @@ func (f *Flags) Folder() string {
 // LocateFolder treats --folder as a rehearsal does, for a proposer who has typed the path too.
 func (f *Flags) LocateFolder(at string) { f.folder = reads.Locate(f.folder, at) }
 
-// WarnOfOuterFolder points out a folder that is laid out like the author's project. A rehearsal looks into such a one, but a node does
+// WarnOfWrites points out, before an approval, a --folder in which the program could destroy files.
+func (f *Flags) WarnOfWrites(a *cli.App) {
+	settings, err := node.ReadSettings(f.Home) // the node reports an error
+	if f.folder != "" && err == nil && reads.NewSite(f.Home, settings.Program, nil).CanWrite(f.Folder()) {
+		a.Warnf("The node's account can write to %s. %s %s", f.Folder(), reads.LinksRisk, reads.LinksRemedy)
+	}
+}
+
+// WarnOfReach says what an approval has let the program read, if the person may not expect that: the archives, which may have been listed
+// since the study was read, and a folder that is laid out like the author's project. A rehearsal looks into such a one, but a node does
 // not, because the proposer's path must select nothing.
-func (f *Flags) WarnOfOuterFolder(a *cli.App, at string) {
-	if inner := reads.Locate(f.folder, at); f.folder != "" && inner != f.Folder() {
-		a.Warnf("The program finds the contents of %s at %s/. If you meant %s, approve again with that folder.", f.Folder(), at, inner)
+func (f *Flags) WarnOfReach(a *cli.App, p catalogue.Provenance) {
+	if p.Archives != "" {
+		a.Warnf("%s", p.Archives)
+	}
+	if inner := reads.Locate(f.folder, p.ReadsAt); f.folder != "" && inner != f.Folder() {
+		a.Warnf("The program finds the contents of %s at %s/. If you meant %s, approve again with that folder.", f.Folder(), p.ReadsAt, inner)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
 	"consilium/internal/node/catalogue"
+	"consilium/node"
 	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/study"
@@ -247,6 +248,7 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		Reason:  f.reason,
 		Folder:  f.Folder(),
 	}
+	f.WarnOfWrites(a)
 	listed, err := client.Answer(ctx, name, reply)
 
 	// The node refuses the approval of a study that nobody has read. So it is shown, and approved by the hash of what was shown.
@@ -263,9 +265,9 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		return nil, err
 	}
 
-	if f.folder != "" {
+	if settings, _ := node.ReadSettings(f.Home); f.folder != "" || len(settings.Archives) > 0 { // showing a study reads its table
 		if shown, err := client.Show(ctx, listed.Hash, ""); err == nil { // the approval stands in any case
-			f.WarnOfOuterFolder(a, shown.Provenance.ReadsAt)
+			f.WarnOfReach(a, shown.Provenance)
 		}
 	}
 	if listed.State == proposal.Asked { // Now then names only those who have not decided

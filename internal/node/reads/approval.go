@@ -1,0 +1,80 @@
+package reads
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/internal/base/durable"
+)
+
+// These lie in a study's folder of the home, which depends on its hash, and which the functions below call dir.
+const (
+	grantFile    = "data-folder" // the path of the folder that the hospital has named for the study
+	archivesFile = "archives"    // those that the latest approval has named
+	heldFile     = "held"        // exists if the program may have overwritten an original since that approval
+)
+
+// Grant records the folder that a study may read.
+func Grant(dir, folder string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(dir, grantFile), []byte(folder), 0o600)
+}
+
+// Granted returns what Grant has recorded, or "".
+func Granted(dir string) (string, error) {
+	folder, err := durable.ReadFile(filepath.Join(dir, grantFile))
+	return string(folder), err
+}
+
+// Approve records that a person has approved a study's program, for the first time or again. folder has passed Check, and "" keeps the
+// earlier one. Its links are resolved, so that none can redirect the study later.
+func (s Site) Approve(dir, folder string) error {
+	if folder != "" {
+		resolved, err := resolve(folder)
+		if err != nil {
+			return err
+		}
+		if err := Grant(dir, resolved); err != nil {
+			return err
+		}
+	}
+
+	if len(s.archives) > 0 {
+		if err := os.MkdirAll(dir, 0o700); err != nil {
+			return err
+		}
+		if err := durable.WriteJSON(filepath.Join(dir, archivesFile), s.archives); err != nil {
+			return err
+		}
+	}
+
+	if err := os.Remove(filepath.Join(dir, heldFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// CheckApproval says why a study's program needs a new approval, if it does. The error is a sentence that lacks only the command.
+func (s Site) CheckApproval(dir string) error {
+	var named []string
+	text, _ := durable.ReadFile(filepath.Join(dir, archivesFile))
+	_ = json.Unmarshal(text, &named) // a file that is missing or damaged names none
+	for _, archive := range s.archives {
+		if !slices.Contains(named, archive) {
+			return fmt.Errorf("the program could read the whole archive %s, which its approval did not name. If you agree", archive)
+		}
+	}
+
+	if _, err := os.Lstat(filepath.Join(dir, heldFile)); err == nil {
+		return errors.New("a file in the hospital's folder has changed while the program ran, which may have overwritten it. " +
+			"program.log names it. Restore the file if need be, and make the folder read-only. To go on")
+	}
+	return nil
+}
