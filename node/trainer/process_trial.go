@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 
 	"consilium/internal/base/workdir"
@@ -61,6 +62,9 @@ func (p Place) launchTrial(b *Bundle) (_ *process, err error) {
 		return nil, fmt.Errorf("make a folder for a trial: %w", err)
 	}
 
+	if p.BeforeTrial != nil {
+		p.Command = slices.Concat(p.Command, p.BeforeTrial())
+	}
 	env := []string{"TMPDIR=" + temp}
 	if p.trialEnv != "" {
 		env = append(env, p.trialEnv)
