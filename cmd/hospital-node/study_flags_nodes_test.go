@@ -154,6 +154,12 @@ func TestAProgramIsPackedAndProposed(t *testing.T) {
 	w.run(exitOK, propose)
 	name := w.approveAndWatch(2) // none of the others was sent
 	w.expect(w.run(exitInput, "model export --home testnet/bern --study "+name), name+"/model.safetensors")
+
+	// A doubt does not hide the study that its line has given, even if that has another pack.
+	packed := filepath.Join(filepath.Base(filepath.Dir(draft[0])), packedProgramFile)
+	w.write(packed, "faults = ['A finding of another release.']\n"+w.read(packed))
+	w.run(exitOK, "study propose --home testnet/bern "+draft[0])
+	w.expect(w.run(exitOK, propose+" --file words.json"), "Nothing was proposed")
 }
 
 func TestAProposedProgramGetsTheSpellingThatItReads(t *testing.T) {

@@ -48,7 +48,7 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 			"are repeated. If there is no dictionary yet, the command drafts one from the home's table into a new\n" +
 			"folder, for you to read, and prints the command that proposes it. --program tries the program on the\n" +
 			"home's table, outside the node's sandbox, and packs it. A pack with any file but source code, or whose\n" +
-			"untrained model depends on the table, also becomes such a draft.\n\n" +
+			"untrained model or scaler may show patients, also becomes such a draft.\n\n" +
 			"With - as FILE, the files come from standard input as a JSON object keyed by their names. If an open\n" +
 			"or finished study has the same files, that study is returned and nobody is asked again. The same\n" +
 			"holds for a finished study with [privacy], because a new one would spend the budget again.",

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -14,10 +16,12 @@ import (
 	"consilium/internal/model/outcome"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/node/newstudy"
+	"consilium/internal/node/reads"
 	"consilium/internal/node/snapshot"
 	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
 	"consilium/node/study"
+	"consilium/node/trainer"
 )
 
 // Flags without --dictionary take that of the latest study, which is among the files that the node compares. Once a later study has
@@ -66,6 +70,27 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[strin
 		default:
 			p.app.Progressf("This command was first given with another dictionary.")
 			return e.Study.Proposal.Files
+		}
+	}
+	return nil
+}
+
+// findSameProgram returns the files of the latest study with the folder's program, study file and dictionary, or nil. The node would not
+// recognise that study if the pack has gained keys or findings since, and a new doubt must not hide it.
+func (p *flagProposal) findSameProgram() map[string][]byte {
+	if p.folder.program == nil {
+		return nil
+	}
+	studies, err := catalogue.Read(p.Home)
+	if err != nil { // the proposal gives the reason
+		return nil
+	}
+
+	for _, e := range slices.Backward(studies.Entries) {
+		files := e.Study.Proposal.Files
+		hasDictionary := bytes.Equal(files[e.Study.Spec.Dictionary], p.dictionary.text)
+		if hasDictionary && e.Answers(catalogue.Request{Ask: true, Again: p.Again}) && p.folder.wasProposedAs(e) {
+			return files
 		}
 	}
 	return nil
@@ -176,5 +201,10 @@ func (f *studyFolder) hasSourcesOf(e *catalogue.Entry) bool {
 		return false
 	}
 	stored, err := e.Study.Spec.ExternalPlan(e.Roster.Thresholds())
-	return err == nil && fmt.Sprint(stored.Run, stored.Files, stored.Blobs) == fmt.Sprint(f.program.Run, f.program.Files, f.program.Blobs)
+	return err == nil && describeSources(stored.Bundle) == describeSources(f.program)
+}
+
+// describeSources returns what a command's line and its files decide about a pack.
+func describeSources(b *trainer.Bundle) string {
+	return fmt.Sprint(b.Run, b.Files, b.Blobs, b.HashedValues > 0, cmp.Or(b.Reads, &reads.Spec{}).Path)
 }

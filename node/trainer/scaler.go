@@ -8,16 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/analysis"
-	"consilium/model/disclosure"
 	"consilium/protocol"
 )
 
 // consilium.StandardScaler standardises columns that the program has made itself, so each hospital learns their moments from a trial
 // (scaler_inputs.go). Three sums follow those of consilium.pooled, and likewise need one set of hospitals: the sizes for the disclosure
-// rules, the means, and the squares about these means. The figures then become part of the preprocessing.
+// rules (scaler_rules.go), the means, and the squares about these means. The figures then become part of the preprocessing.
 
 // sectionScalerMeans has each column's count and mean, between the second sum and the third.
 const sectionScalerMeans = "scaler means"
@@ -92,7 +90,7 @@ func (p *Plan) fitsScalers(s state) bool {
 func (p *Plan) scalerBlock(s state) block {
 	columns := p.options.Scalers
 	if s.section(sectionPoolingSet) == nil {
-		return p.overPoolingSet(s, columns.sizesBlock(p.Parties > 1)) // a hospital by itself reveals nothing
+		return p.overPoolingSet(s, p.options.sizesBlock(p.Parties > 1)) // a hospital by itself reveals nothing
 	}
 	if means := s.sectionFloats(sectionScalerMeans); means != nil {
 		return p.overPoolingSet(s, columns.variancesBlock(means))
@@ -115,54 +113,6 @@ func (c scalerColumns) columnsBlock(width int, encode func(i int, own ownColumn,
 			return apply(next, slices.Collect(slices.Chunk(sum, width)))
 		},
 	}
-}
-
-// sizesBlock ends the study if the columns differ between hospitals, or break the disclosure rules. As for a number of consilium.pooled,
-// a column's group is the patients who differ from the commonest value. A column of zeros passes, as a level without patients does.
-func (c scalerColumns) sizesBlock(appliesRules bool) block {
-	const differs, nonZero, width = disclosure.Steps, disclosure.Steps + 1, disclosure.Steps + 2
-
-	encode := func(_ int, own ownColumn, v protocol.Vector) {
-		for i, x := range disclosure.SizeOf(own.Uncommon, true) {
-			v[i] = int64(x)
-		}
-		if own.differs {
-			v[differs] = 1
-		}
-		if own.Mean != 0 || own.Variance != 0 {
-			v[nonZero] = 1
-		}
-	}
-	return c.columnsBlock(width, encode, func(_ state, sums []protocol.Vector) error {
-		var small []string
-		for i, label := range c.labels() {
-			if sums[i][differs] != 0 {
-				return otherColumnsError{i, label}
-			}
-
-			size := make(disclosure.Size, disclosure.Steps)
-			for step := range size {
-				size[step] = float64(sums[i][step])
-			}
-			if appliesRules && sums[i][nonZero] != 0 && size.Shows(true) {
-				small = append(small, label)
-			}
-		}
-		return refuseSmallColumns(small)
-	})
-}
-
-func refuseSmallColumns(labels []string) error {
-	const maxListed = 10
-	if len(labels) == 0 {
-		return nil
-	}
-	if len(labels) > maxListed {
-		labels = append(labels[:maxListed], fmt.Sprint(len(labels)-maxListed, " more"))
-	}
-	return fmt.Errorf("the disclosure rules refuse consilium.StandardScaler for %s: too few patients differ from the commonest value "+
-		"(%d must be left without any one hospital's, and %d hospitals must have several). Scale only the other columns, since one of "+
-		"0 and 1 needs no scaling, or merge a rare level with another", words.And(labels), disclosure.FewestPatients, disclosure.FewestHospitals)
 }
 
 func (c scalerColumns) meansBlock() block {

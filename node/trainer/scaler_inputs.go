@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/model/disclosure"
 	"consilium/protocol"
 )
 
@@ -18,12 +17,20 @@ type scalerInputs []struct {
 	Columns []ownColumn `json:"columns"`
 	Rows    int         `json:"rows"`
 	Digest  string      `json:"digest"` // of the values, in any order of the rows
+
+	// A library of 0.16.0 or later sets IsChecked and the fields that follow it here and in ownColumn, while it has no joint figures.
+	IsChecked bool `json:"checked"`
+	Copies    int  `json:"copies"` // rows that repeat another, unless equal rows are likely to be different patients
 }
 
 // ownColumn is a scaler's column at one hospital.
 type ownColumn struct {
 	scaledColumn
 	Uncommon int `json:"uncommon"` // values that differ from the commonest
+
+	Copies      int  `json:"copies"`    // by which Uncommon falls without the scaler's Copies
+	IsDominated bool `json:"dominated"` // one row has nearly all of the sum of squares
+	Differing   *int `json:"differing"` // rows, from the most similar column of an earlier scaler; nil if none is similar
 
 	differs bool // the program has another column here than when it was packed
 }
@@ -40,6 +47,8 @@ func (in scalerInputs) names() scalerColumns {
 	}
 	return names
 }
+
+func (in scalerInputs) areChecked() bool { return len(in) > 0 && in[0].IsChecked }
 
 func (in scalerInputs) digest() (all string) {
 	for _, fit := range in {
@@ -178,16 +187,7 @@ func (t *Trainer) scalerUpdate(s state) (protocol.Vector, error) {
 	}
 	t.failure.Store(nil)
 
-	for _, fit := range t.summedScalers {
-		patients := t.cfg.layout.patientCounter(fit.Rows)
-		for _, column := range fit.Columns {
-			column.Uncommon = patients(column.Uncommon)
-			if patients(int(column.Count)) < disclosure.FewestPatients {
-				column.Uncommon = 0
-			}
-			answer.scaled = append(answer.scaled, column)
-		}
-	}
+	answer.scaled = append(answer.scaled, t.summedScalers.byPatient(t.cfg.layout, t.options.ChecksScalers)...)
 	return encodeBlocks([]block{t.scalerBlock(s)}, answer)
 }
 
@@ -235,6 +235,10 @@ func (t *Trainer) tryScalers(s state) (scalerInputs, error) {
 	model, err := trial.launch(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if t.options.ChecksScalers && !model.Scalers.areChecked() {
+		return nil, errors.New("its library is older than 0.16.0, and cannot check a scaler's columns: install the library of this node " +
+			"where the program runs")
 	}
 	for _, fit := range model.Scalers {
 		if slices.ContainsFunc(fit.Columns, ownColumn.isInvalid) {

@@ -19,6 +19,7 @@ import (
 type Data struct {
 	Table  []byte // from Spec.Render
 	Folder string
+	View   *View // if set, is staged in place of Folder's own contents
 
 	InPlace bool      // Folder lies in an archive, and is the path at which the sandbox sees it
 	Changes ChangeLog // of the files of Folder, where a program gets links to them
@@ -130,6 +131,9 @@ func (st *Stage) Fill(data Data) error {
 }
 
 func (d Data) entries() ([]entry, error) {
+	if d.View != nil {
+		return d.View.entries, nil
+	}
 	if d.Folder == "" {
 		return nil, nil
 	}

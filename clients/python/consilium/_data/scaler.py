@@ -4,6 +4,7 @@ from typing import Any
 
 import numpy as np
 
+from . import scaler_rules
 from .._node.notes import noted
 from .._node.start import Start
 
@@ -132,6 +133,9 @@ def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
         own.append(_summarise(name, values))
     fits.append({"columns": own, "rows": len(x), "digest": digest.hexdigest()})
 
+    if not study.scalers:  # the rules are checked before there are any figures
+        noted.scaled_columns += scaler_rules.check(x, fits[-1], noted.scaled_columns)
+
     joint = study.scalers[len(fits) - 1:]
     if joint and len(joint[0]) == len(own):  # the node refuses other columns before any round
         return joint[0]
@@ -140,6 +144,6 @@ def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
 
 
 def _summarise(name: str, values: np.ndarray) -> dict[str, Any]:
-    uncommon = len(values) - int(np.unique(values, return_counts=True)[1].max(initial=0))
+    uncommon = scaler_rules.count_uncommon(values)
     mean, variance = (values.mean(), values.var()) if uncommon else (values[:1].sum(), 0)
     return {"name": name, "count": len(values), "mean": float(mean), "variance": float(variance), "uncommon": uncommon}

@@ -13,6 +13,7 @@ class Notes:
     requested_corrections: list[str] = dataclasses.field(default_factory=list)
     pooled_variables: list[str] = dataclasses.field(default_factory=list)  # that the program has named to consilium.pooled
     scaler_inputs: list[dict[str, Any]] = dataclasses.field(default_factory=list)  # a summary for each fit of a scaler
+    scaled_columns: list[Any] = dataclasses.field(default_factory=list)  # of these fits, for the comparison with later ones
 
 
 noted = Notes()

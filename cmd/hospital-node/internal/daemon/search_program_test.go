@@ -39,7 +39,7 @@ var programs = []program{
 }
 
 const scriptFields = `,"loop":{"epochs":2,"batch":100,"optimiser":"nesterov","momentum":0.5,"groups":[{"tensors":["w"],"rates":[1,0.5]}]},` +
-	`"scalers":[{"rows":40,"digest":"x","columns":[{"count":40,"mean":60,"variance":9,"uncommon":30}]}]`
+	`"scalers":[{"rows":40,"digest":"x","checked":true,"columns":[{"count":40,"mean":60,"variance":9,"uncommon":30}]}]`
 
 // sandbox plays that of docs/reference/programs.md for all hospitals. Each reaches it by a link of its own, which a fault can remove.
 type sandbox struct {

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"os"
 
+	"consilium/internal/base/words"
 	"consilium/internal/node/packcheck"
+	"consilium/internal/node/reads"
 	"consilium/model/table"
 	"consilium/node/trainer"
 )
@@ -35,6 +37,31 @@ func searchPack(ctx context.Context, b *trainer.Bundle, dir string, files []stri
 
 	found, err = patients.Search(b, dir)
 	return found, append(warnings, found.Warnings()...), err
+}
+
+// checkScalerNames doubts the names of a scaler's rare columns, which get_dummies makes from patients' values. The warning gives only
+// their places, since it may reach a log.
+func (r *CheckReport) checkScalerNames(b *trainer.Bundle, cfg trainer.Config, d *table.Dictionary, files []reads.File) {
+	const maxListed = 5
+	rare := b.RareColumns(cfg)
+	if len(rare) == 0 {
+		return
+	}
+
+	known := packcheck.NewVocabulary(b, d, files)
+	var places []string
+	for _, column := range rare {
+		if !known.Has(column.Name) {
+			places = append(places, column.Place)
+		}
+	}
+	if len(places) > maxListed {
+		places = append(places[:maxListed], fmt.Sprint(len(places)-maxListed, " more"))
+	}
+	if places != nil {
+		r.doubt(fmt.Sprintf("Every hospital would get the names of a scaler's columns (scalers in the packed program). That of %s may be a "+
+			"value of only a few patients. Give get_dummies a fixed list of levels, and merge the rare ones.", words.And(places)))
+	}
 }
 
 // PackedNames returns the names of the files that travel with a program.

@@ -69,8 +69,16 @@ type CheckReport struct {
 
 	Encrypted []encryptedCost `json:"paillier_estimates"` // of a round under that scheme: plain, and hybrid where that applies
 
-	measured      map[string]float64 // the metrics that had a value
-	InitialVaries bool               `json:"-"` // see checkInitial
+	Doubts  []string `json:"-"` // why a person has to read the pack before it is sent
+	Refusal error    `json:"-"` // why a proposer must not send it, but may still get the study that release 0.15.0 has made of it
+
+	measured map[string]float64 // the metrics that had a value
+}
+
+// doubt warns of something in the pack that may come from the patients.
+func (r *CheckReport) doubt(sentence string) {
+	r.Warnings = append(r.Warnings, sentence)
+	r.Doubts = append(r.Doubts, sentence)
 }
 
 func newProgramCheck(a *cli.App) *cobra.Command {

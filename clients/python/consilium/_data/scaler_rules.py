@@ -1,0 +1,90 @@
+"""What the disclosure rules have to know about the rows of a scaler. node/trainer/scaler_rules.go sums it over the hospitals."""
+from __future__ import annotations
+
+from typing import Any
+
+import numpy as np
+
+MIN_DISTINCT_ROWS = 25  # from which equal rows count as copies
+MIN_SINGLE_ROWS = 10  # that occur only once, likewise
+DOMINANCE = 1e6  # of one row's square over the sum of the others'
+MAX_COMPARED = 8  # earlier columns for each column, so that wide scalers do not take quadratic time
+MIN_SHARED_VALUES = 10  # distinct ones, by which two columns are recognised in any order of their rows
+MIN_UNCOMMON = 5  # values, without which even the same order may be chance
+
+
+def count_uncommon(values: np.ndarray) -> int:
+    """Returns how many values differ from the commonest."""
+    return len(values) - int(np.unique(values, return_counts=True)[1].max(initial=0))
+
+
+class Column:
+    """A column that a scaler was fitted to. is_original marks the rows that are no copies of earlier ones."""
+
+    def __init__(self, cells: np.ndarray, is_original: np.ndarray) -> None:
+        is_present = ~np.isnan(cells)
+        self.cells, self.values, self.originals = cells, cells[is_present], cells[is_present & is_original]
+        self.levels, self.counts = np.unique(self.values, return_counts=True)
+        self.uncommon = len(self.values) - int(self.counts.max(initial=0))
+        self.mean = self.values.sum() / max(len(self.values), 1)
+        self.deciles = np.quantile(self.values if len(self.values) else [0], np.arange(1, 10) / 10)
+
+    def is_dominated(self) -> bool:
+        """Reports whether the totals are nearly one row's value. Beside rows that are all equal, that row is merely uncommon."""
+        largest = np.abs(self.values).max(initial=0)
+        others = self.values[np.abs(self.values) < largest]
+        is_alone = np.count_nonzero(np.abs(self.originals) == largest) == 1
+        return bool(is_alone and count_uncommon(others) and largest**2 > DOMINANCE * np.square(others).sum())
+
+    def differing_rows(self, other: Column) -> int | None:
+        """Returns by how many rows two columns differ, or None if they do not seem to describe the same patients."""
+        shared, here, there = np.intersect1d(self.levels, other.levels, assume_unique=True, return_indices=True)
+        common = np.minimum(self.counts[here], other.counts[there])
+        fewer, more = sorted([self._surplus(here, common), other._surplus(there, common)])
+        if len(shared) >= MIN_SHARED_VALUES:
+            return more if not fewer or 2 * more <= common.sum() else None
+
+        # Two flags often have nearly the same counts by chance, so they also need the same order.
+        short, long = sorted([self, other], key=lambda column: len(column.cells))
+        if len(short.cells) == len(long.cells):
+            changed = np.count_nonzero(~np.isclose(short.cells, long.cells, 0, 0, equal_nan=True))
+            return more if MIN_UNCOMMON * changed <= short.uncommon else None
+        if common.sum() < len(short.values) or short.uncommon < MIN_UNCOMMON:
+            return None
+        rest = iter(long.values.tolist())
+        return more if all(value in rest for value in short.values.tolist()) else None
+
+    def _surplus(self, shared: np.ndarray, common: np.ndarray) -> int:
+        """Returns the rows that are left without the common counts of the shared levels, but no more than have such values as originals."""
+        left = self.counts.copy()
+        left[shared] -= common
+        return int(min(left.sum(), np.isin(self.originals, self.levels[left > 0]).sum()))
+
+
+def find_originals(x: np.ndarray) -> np.ndarray:
+    """Marks the first of equal rows. In a narrow table of flags and scores it marks all, since different patients have equal rows there."""
+    rows = np.ascontiguousarray(np.where(np.isnan(x), np.inf, x + 0.0))  # as bytes, NaN and 0 have several forms
+    _, first, counts = np.unique(rows.view(f"V{rows.itemsize * rows.shape[1]}"), return_index=True, return_counts=True)
+    is_varied = len(first) >= MIN_DISTINCT_ROWS or np.count_nonzero(counts == 1) >= MIN_SINGLE_ROWS
+    is_original = np.full(len(x), not is_varied and np.array_equal(rows, np.round(rows)))
+    is_original[first] = True
+    return is_original
+
+
+def check(x: np.ndarray, fit: dict[str, Any], earlier: list[Column]) -> list[Column]:
+    """Adds its findings to the summary of a fit to x, and returns the columns. The frame's header is limited, so zeros are left out."""
+    is_original = find_originals(x)
+    columns = [Column(cells.copy(), is_original) for cells in x.T]
+    fit.update(checked=True, copies=int(np.count_nonzero(~is_original)))
+
+    deciles, means = np.array([other.deciles for other in earlier]).reshape(-1, 9), np.array([other.mean for other in earlier])
+    for column, summary in zip(columns, fit["columns"]):
+        if copies := column.uncommon - count_uncommon(column.originals):
+            summary["copies"] = copies
+        if column.is_dominated():
+            summary["dominated"] = True
+
+        nearest = np.lexsort([np.abs(means - column.mean), np.abs(deciles - column.deciles).sum(1)])[:MAX_COMPARED]
+        if differing := [rows for i in nearest if (rows := column.differing_rows(earlier[i])) is not None]:
+            summary["differing"] = min(differing)
+    return columns
