@@ -68,6 +68,14 @@ func describeMisfit(m *table.Mapping, before, now []string) string {
 		return "has other columns"
 	}
 
+	if gone := goneColumns(m, before, now); len(gone) > 0 {
+		return "lacks " + quoteAll(gone)
+	}
+	return ""
+}
+
+// goneColumns returns the headers that a mapping has read in a file with the headers before, and that are not among those now.
+func goneColumns(m *table.Mapping, before, now []string) []string {
 	read := []string{m.Patient}
 	for variable := range m.Column {
 		read = append(read, Inputs(m, variable, before)...)
@@ -78,13 +86,9 @@ func describeMisfit(m *table.Mapping, before, now []string) string {
 		}
 	}
 
-	gone := slices.DeleteFunc(slices.Clone(before), func(header string) bool {
-		return header == "" || remains(header) || !slices.Contains(read, header)
+	return slices.DeleteFunc(slices.Clone(before), func(header string) bool {
+		return header == "" || slices.Contains(now, header) || !slices.Contains(read, header)
 	})
-	if len(gone) == 0 {
-		return ""
-	}
-	return "lacks " + quoteAll(gone)
 }
 
 // changedColumns returns the columns of a file that a mapping would convert or recode. before has the headers of the file that the

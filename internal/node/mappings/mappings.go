@@ -46,6 +46,8 @@ type Choice struct {
 	Changed bool           // its file has been edited since that import
 	IsCopy  bool           // its file is gone or unknown, so Text is the copy in the last snapshot
 	Warning string         // that the mapping of the last import no longer applies, and why
+
+	Unclear *UnclearUnits // nil unless new patients are taken as they are, and may still need a conversion
 }
 
 // NameOf returns the Name of the table.toml at a path.
@@ -180,7 +182,7 @@ func (l Last) inherit(e Export) (Choice, error) {
 	if changed := changedColumns(used, before, linesOf(e.Rows, *plain)); changed != nil {
 		if e.Dictionary != nil {
 			if s := e.findSigns(used, *plain, imported); s.showDictionary() {
-				return l.takeAsItIs(e, c, *plain, s)
+				return l.takeAsItIs(e, c, *plain, s, before)
 			}
 		}
 		return none, fmt.Errorf("%s. Without it, %s would no longer be converted or recoded. Name a corrected mapping to `%s` (the "+

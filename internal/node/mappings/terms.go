@@ -28,10 +28,21 @@ type AmbiguousError struct {
 
 func (e *AmbiguousError) Error() string { return e.text }
 
+// UnclearUnits has the variables that the last import's mapping converts, and whose unit a file of new patients does not show.
+type UnclearUnits struct {
+	Variables []string
+	Path      string   // of the mapping
+	Lacks     []string // the export's headers that the file needs before that mapping can read it
+}
+
 // signs says what a file of new patients shows about its terms.
 type signs struct {
 	ofDictionary []string // such as "levels"
 	ofExport     bool     // it has a column or a code that needs the mapping
+
+	// sameHeader has the numbers that the mapping computes from a column which is still there, apart from letter case. The other signs
+	// prove nothing about their units.
+	sameHeader []string
 }
 
 func (s signs) showDictionary() bool { return s.ofDictionary != nil && !s.ofExport }
@@ -59,7 +70,7 @@ func (l Last) chooseTerms(e Export, c Choice, imported *table.Lines) (Choice, er
 	unconverted.Recode = nil
 	switch s := e.findSigns(used, unconverted, imported); {
 	case s.showDictionary():
-		return l.takeAsItIs(e, c, unconverted, s)
+		return l.takeAsItIs(e, c, unconverted, s, imported.Names)
 	case s.ofExport && s.ofDictionary == nil:
 		return c, nil
 	}
@@ -92,15 +103,59 @@ func (e Export) findAdded(m *table.Mapping, before, now []string) (added []strin
 	return added
 }
 
-// takeAsItIs replaces an inherited mapping by one that converts nothing.
-func (l Last) takeAsItIs(e Export, inherited Choice, unconverted table.Mapping, s signs) (Choice, error) {
+// takeAsItIs replaces an inherited mapping by one that converts nothing. before has the headers of the export.
+func (l Last) takeAsItIs(e Export, inherited Choice, unconverted table.Mapping, s signs, before []string) (Choice, error) {
 	c := Choice{Mapping: &unconverted}
 	c.Warning = fmt.Sprintf("%s is taken as it is, without %s of the last import, because its %s show that it is in the dictionary's terms",
 		unconverted.Source(), describe(l.Name), words.And(s.ofDictionary))
 
+	if variables := e.findUnclear(inherited.Mapping, unconverted, s.sameHeader); variables != nil {
+		lacks := goneColumns(onlyFor(inherited.Mapping, e.Needed), before, linesOf(e.Rows, unconverted).Names)
+		c.Unclear = &UnclearUnits{variables, l.pathOf(inherited), lacks}
+	}
+
 	converted := unconverted
 	converted.Column = inherited.Mapping.Column
 	return c, l.checkRanges(e, inherited, unconverted, converted, "with")
+}
+
+// findUnclear returns those of some variables whose values the mapping m would change. It returns nil if most rows fit only unconverted.
+func (e Export) findUnclear(m *table.Mapping, unconverted table.Mapping, variables []string) (unclear []string) {
+	if variables == nil {
+		return nil
+	}
+
+	own, report := e.read(unconverted)
+	converted := unconverted
+	converted.Column = map[string]string{}
+	for _, name := range variables {
+		converted.Column[name] = respell(m.Column[name], report.ColumnsOf(name)[0])
+	}
+	rival, _ := e.read(converted)
+	if rows, _ := countMended(rival, own, na.IsOutOfRange); 2*rows > own.Rows {
+		return nil
+	}
+
+	isSame := func(x, y float64) bool { return x == y || math.IsNaN(x) && math.IsNaN(y) }
+	for _, name := range variables {
+		if !slices.EqualFunc(own.Columns[name], rival.Columns[name], isSame) {
+			unclear = append(unclear, name)
+		}
+	}
+	return unclear
+}
+
+// respell returns an expression that names a column in the letter case of a header.
+func respell(expression, header string) string {
+	return regexp.MustCompile(`(?i)`+regexp.QuoteMeta(header)).ReplaceAllLiteralString(expression, header)
+}
+
+// pathOf returns the file that has the text of an inherited mapping.
+func (l Last) pathOf(inherited Choice) string {
+	if inherited.IsCopy {
+		return l.copyPath()
+	}
+	return l.Name
 }
 
 // checkRanges refuses the chosen reading if most rows fit only the other one, which is "with" or "without" the inherited mapping.
@@ -112,12 +167,8 @@ func (l Last) checkRanges(e Export, inherited Choice, chosen, other table.Mappin
 		return nil
 	}
 
-	path := l.Name
-	if inherited.IsCopy {
-		path = l.copyPath()
-	}
-	return &AmbiguousError{path, fmt.Sprintf("the units of %s are unclear: %s of its %s fit the model's range of %s only %s %s of the last "+
-		"import", chosen.Source(), words.Thousands(rows), words.Count(own.Rows, "row"), words.And(variables), preposition, describe(l.Name))}
+	return &AmbiguousError{l.pathOf(inherited), fmt.Sprintf("the units of %s are unclear: %s of its %s fit the model's range of %s only %s %s "+
+		"of the last import", chosen.Source(), words.Thousands(rows), words.Count(own.Rows, "row"), words.And(variables), preposition, describe(l.Name))}
 }
 
 // findSigns compares the new patients, as unconverted reads them, with the export that m has imported.
@@ -152,6 +203,11 @@ func (e Export) findSigns(m *table.Mapping, unconverted table.Mapping, imported 
 		if v := e.Dictionary.Find(name); v != nil && (isMapped || m.Recode[name] != nil) {
 			isComputed := sources != nil && sources[0] != strings.TrimSpace(text)
 			s.compareTexts(v, m.Recode[name], isComputed, textsOf(lines, slices.Index(lines.Names, header)), textsOf(imported, at))
+
+			isHeader := func(source string) bool { return strings.EqualFold(source, header) }
+			if isComputed && v.Levels == nil && slices.ContainsFunc(sources, isHeader) {
+				s.sameHeader = words.Add(s.sameHeader, name)
+			}
 		}
 	}
 

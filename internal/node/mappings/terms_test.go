@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -41,6 +42,11 @@ func TestNewPatientsAreReadInTheTermsThatTheyShow(t *testing.T) {
 		"the export's capitals":  {recoded, own + "50;160;w\n51;170;Male", own + "60;100;male", "50"},
 		"a name in lower case":   {"column.weight = 'Weight / 2'", "age;Weight;sex\n50;160;male", own + "60;100;male", "100"},
 		"lower case, too heavy":  {"column.weight = 'Weight / 2'", "age;Weight;sex\n50;160;male", own + "60;170;male", "no longer be"},
+		"lower case, too light":  {"column.weight = 'Weight / 2'", "age;Weight;sex\n50;160;male", own + "60;70;male", "70"},
+		"levels, too light":      {recoded, own + "50;160;w", own + "60;70;male\n61;100;male\n62;60;male", "70"},
+		"levels, half too light": {recoded, own + "50;160;w", own + "60;70;male\n61;100;male", "70"},
+		"levels, only renamed":   {"column.age = 'Alter'\nrecode.sex = { m = 'male' }", german + "50;80;m", own + "60;100;male", "100"},
+		"another header":         {"column.weight = 'lb / 2'\nrecode.sex = { m = 'male' }", "age;lb;sex\n50;160;m", own + "60;100;male", "100"},
 		"an added column":        {"column.weight = ''", "age;sex\n50;male", own + "60;100;male", "100"},
 		"a barred column":        {"column.weight = ''", own + "50;160;male", own + "60;100;male", "NaN"},
 		"an unstated mark":       {halved, own + "50;160,5;male", own + "60;100.5;male", "50.25"},
@@ -72,6 +78,13 @@ func TestNewPatientsAreReadInTheTermsThatTheyShow(t *testing.T) {
 
 		if strings.Contains(choice.Warning, "has decimal points") != (name == "an unstated mark") {
 			t.Errorf("%s: got the warning %q", name, choice.Warning)
+		}
+
+		unclear := []string{
+			"names", "levels", "levels in capitals", "a name in lower case", "a point, converted", "another separator", "levels, half too light",
+		}
+		if (choice.Unclear != nil) != slices.Contains(unclear, name) {
+			t.Errorf("%s: got the unclear units %+v", name, choice.Unclear)
 		}
 
 		read, _ := e.read(*choice.Mapping)

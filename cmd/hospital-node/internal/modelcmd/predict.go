@@ -32,7 +32,8 @@ type predictFlags struct {
 	mapping  string
 	typed    string // the flags, each after a blank
 
-	mappingWarning string // that the mapping of the last import does not apply
+	mappingWarning  string // that the mapping of the last import does not apply
+	hasUnclearUnits bool   // the patients may need that mapping all the same
 }
 
 // predictReport is the result of predict.
@@ -48,7 +49,7 @@ type predictReport struct {
 	Low      []analysis.Number `json:"bound.low,omitempty"`
 	High     []analysis.Number `json:"bound.high,omitempty"`
 	Clipped  []bool            `json:"clipped,omitempty"`  // with --clip, for each row: its prediction rests on a clipped value
-	Replaced []bool            `json:"replaced,omitempty"` // of a tolerant network, for each row: its prediction rests on a replaced value
+	Replaced []bool            `json:"replaced,omitempty"` // for each row: its prediction rests on a replaced value, or on an unclear unit
 	Warnings []string          `json:"warnings,omitempty"`
 	// With more than two classes, a prediction is the index of the most probable of the Levels, from 0.
 	Levels        []string            `json:"levels,omitempty"`
@@ -155,6 +156,7 @@ func predict(ctx context.Context, a *cli.App, f *predictFlags) (*predictReport, 
 		return nil, nil, cli.BadInput(err)
 	}
 
+	patients.hasUnclearUnits = f.hasUnclearUnits
 	values := m.Predict(patients.Table)
 	r := &predictReport{
 		Predicts: m.Predicts,
@@ -273,8 +275,8 @@ func (r *predictReport) fill(patients *newPatients, outside []bool, p trainer.Pr
 		}
 		columns = append(columns, clipped)
 	}
-	if patients.replaced != nil {
-		replaced := patients.replacedColumn(p.Values)
+	if patients.replaced != nil || patients.hasUnclearUnits {
+		replaced := markPredictions("replaced", p.Values, func(row int) bool { return patients.hasUnclearUnits || patients.isReplaced(row) })
 		if r.Replaced, err = spreadMarks(layout, replaced); err != nil {
 			return nil, err
 		}

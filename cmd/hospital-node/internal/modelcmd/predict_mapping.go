@@ -38,15 +38,18 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 
 	choice, err := last.Choose(mappings.Export{Found: found, Rows: data, Needed: namesRead(d, inputs), Dictionary: d.Only(inputs)})
 	if ambiguous, is := errors.AsType[*mappings.AmbiguousError](err); is {
-		return nil, nil, fmt.Errorf("%w. If the file is in the dictionary's units:\n  hospital-node predict -%s < %s\n"+
-			"If it is written like the export:\n  hospital-node predict %[3]s%[2]s --mapping %[4]s",
-			err, f.typed, words.Shell(f.patients), words.Shell(ambiguous.Path))
+		return nil, nil, fmt.Errorf("%w. %s", err, f.describeReadings(ambiguous.Path, nil))
 	}
 	if err != nil {
 		return nil, nil, err
 	}
 	if choice.Warning != "" {
 		f.mappingWarning = "Check the units and codes: " + choice.Warning + "."
+		if u := choice.Unclear; u != nil {
+			f.hasUnclearUnits = true
+			f.mappingWarning += fmt.Sprintf(" That proves nothing about the unit of %s, which the mapping converts, so the column replaced "+
+				"marks every prediction. %s", words.And(u.Variables), f.describeReadings(u.Path, u.Lacks))
+		}
 		a.Warnf("%s", f.mappingWarning)
 	}
 	if choice.Text != nil || choice.Name != "" {
@@ -55,6 +58,17 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 
 	choice.Mapping.Lenient = true
 	return choice.Mapping, data, nil
+}
+
+// describeReadings gives the commands that read the new patients without a mapping, and with one that needs the headers which they lack.
+func (f *predictFlags) describeReadings(mapping string, lacks []string) string {
+	condition := "If it is written like the export"
+	if len(lacks) > 0 {
+		condition = fmt.Sprintf("If it is in the export's units, restore the %s %s, and then",
+			words.Plural(len(lacks), "header"), words.And(lacks))
+	}
+	return fmt.Sprintf("If the file is in the dictionary's units:\n  hospital-node predict -%s < %s\n"+
+		"%s:\n  hospital-node predict %[2]s%[1]s --mapping %[4]s", f.typed, words.Shell(f.patients), condition, words.Shell(mapping))
 }
 
 func (f *predictFlags) namesMapping() bool {

@@ -25,7 +25,8 @@ type newPatients struct {
 	unaffected map[int]bool      // by row: see findUnaffected
 	replaced   map[string][]bool // by input and row; nil unless the model is tolerant
 
-	unmarkedFar []string // see markFarValues
+	unmarkedFar     []string // see markFarValues
+	hasUnclearUnits bool     // every prediction is marked as replaced
 }
 
 // neededVariables returns a model's inputs, and the variables of its population. A simplified network may keep one only for that.

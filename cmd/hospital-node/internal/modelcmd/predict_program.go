@@ -188,6 +188,7 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 		r.Predicts = "the most probable class, numbered from 0: " + strings.Join(predictions.Classes, ", ")
 	}
 
+	patients.hasUnclearUnits = f.hasUnclearUnits
 	rows, err := r.fill(patients, nil, predictions)
 	if err != nil {
 		return nil, nil, err

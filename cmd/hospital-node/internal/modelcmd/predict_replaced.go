@@ -84,14 +84,12 @@ func (p *newPatients) describeUnmarkedFar() string {
 		"show that. Check them for codes such as 999, and for another unit or decimal mark.", words.And(p.unmarkedFar))
 }
 
-// replacedColumn marks the predictions that rest on a replaced value or a joined level.
-func (p *newPatients) replacedColumn(predictions []float64) table.NewColumn {
-	return markPredictions("replaced", predictions, func(row int) bool {
-		return slices.ContainsFunc(p.inputs, func(v table.Variable) bool { return p.replaced[v.Name][row] })
-	})
+// isReplaced reports whether a row of a tolerant network has a replaced value or a joined level.
+func (p *newPatients) isReplaced(row int) bool {
+	return slices.ContainsFunc(p.inputs, func(v table.Variable) bool { return p.replaced[v.Name][row] })
 }
 
-// describeReplaced counts these predictions, in all and for each input. It returns "" if there are none.
+// describeReplaced counts the predictions of such rows, in all and for each input. It returns "" if there are none.
 func (p *newPatients) describeReplaced(predictions []float64) string {
 	countMarks := func(c table.NewColumn) int { return na.Count(c.Values, func(x float64) bool { return x == 1 }) }
 	if p.replaced == nil {
@@ -108,8 +106,9 @@ func (p *newPatients) describeReplaced(predictions []float64) string {
 		return ""
 	}
 
+	marked := countMarks(markPredictions("replaced", predictions, p.isReplaced))
 	text := fmt.Sprintf("The column replaced marks %s of %s with a value that the model has not learned: %s. The true outcome may be "+
-		"more extreme than predicted.", words.Thousands(countMarks(p.replacedColumn(predictions))), words.Count(p.Rows, "row"), words.And(counts))
+		"more extreme than predicted.", words.Thousands(marked), words.Count(p.Rows, "row"), words.And(counts))
 
 	var suspects, rare []string
 	for _, s := range outofrange.Suspects(p.Table, nil) {
