@@ -17,16 +17,21 @@ import (
 
 // checkLoneLevels reports each binary variable of a network that has only one of its levels, and many gaps. An outcome with only events
 // needs a decision. A small hospital may well have no event, and an input's gaps are often filled with the right level, so these get a
-// warning at most.
+// warning at most. Of a statistical question only such an outcome is reported, and as a warning, since it counts its incomplete patients.
 func (o *loader) checkLoneLevels() {
 	options := o.mapping.Options
-	if options.Training == nil || options.Training.Events == nil || options.AsRelease0130 {
+	isTraining := options.Training != nil
+	events := options.Events
+	if isTraining {
+		events = options.Training.Events
+	}
+	if events == nil || options.AsRelease0130 {
 		return
 	}
 
-	outcomes := o.outcomeSources()
+	outcomes := o.outcomeSources(events)
 	for _, t := range o.targets {
-		isUsed := options.Training.Used == nil || slices.Contains(options.Training.Used, t.name)
+		isUsed := isTraining && (options.Training.Used == nil || slices.Contains(options.Training.Used, t.name))
 		isOutcome := slices.Contains(outcomes, t.name)
 		if t.variable == nil || t.plain == nil || !isUsed && !isOutcome {
 			continue
@@ -48,11 +53,16 @@ func (o *loader) checkLoneLevels() {
 			continue
 		}
 
+		hasOnlyEvents := isOutcome && !t.isNonEvent(lone, events)
+		if !isTraining && !hasOnlyEvents {
+			continue
+		}
+
 		found := reading.LoneLevel + tomlText(lone)
 		if t.countUnlisted() > 0 {
 			found += " among the dictionary's levels"
 		}
-		decide := isOutcome && !o.report.lenient && !t.isNonEvent(lone, options.Training.Events)
+		decide := isTraining && hasOnlyEvents && !o.report.lenient
 		o.report.add(Finding{
 			Decide:      decide,
 			Implausible: !decide,
@@ -103,10 +113,10 @@ func (t *target) countUnlisted() (rows int) {
 	return rows
 }
 
-// outcomeSources returns the variables in the outcomes of networks, and those from which the dictionary computes them.
-func (o *loader) outcomeSources() []string {
+// outcomeSources returns the variables in some outcomes, and those from which the dictionary computes them.
+func (o *loader) outcomeSources(events []string) []string {
 	var variables []string
-	for _, text := range o.mapping.Options.Training.Events {
+	for _, text := range events {
 		event, _ := formula.Parse(text) // the question reports a mistake
 		for _, t := range o.called(event.Names()) {
 			variables = append(variables, t.name)

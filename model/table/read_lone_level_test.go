@@ -14,6 +14,7 @@ func TestYesOrNothingIsAskedAbout(t *testing.T) {
 	outcome := reading.Options{Training: &reading.Training{Events: []string{"x"}}}
 	unused := reading.Options{Training: &reading.Training{Events: []string{"age"}, Used: []string{"age"}}}
 	begun := reading.Options{Training: &reading.Training{}}
+	question := reading.Options{Events: []string{"x"}}
 	saved := outcome
 	saved.AsRelease0130 = true
 
@@ -23,28 +24,31 @@ func TestYesOrNothingIsAskedAbout(t *testing.T) {
 		line                     string // the first of the hint, or "" for no finding
 		isDecided                bool
 	}{
-		"an outcome":          {outcome, flag, "yes|", "", `recode.x = { "" = "no" }`, true},
-		"an outcome's no":     {outcome, flag, "no|", "", `recode.x = { "" = "yes" }`, false},
-		"an outcome's 0":      {outcome, "range = [0, 1], step = 1", "0|", "", `recode.x = { "" = "1" }`, false},
-		"its reference":       {outcome, "levels = ['mild', 'severe']", "mild|", "", `recode.x = { "" = "severe" }`, false},
-		"its event":           {outcome, "levels = ['mild', 'severe']", "severe|", "", `recode.x = { "" = "mild" }`, true},
-		"deaths come first":   {outcome, "levels = ['dead', 'home']", "dead|", "", `recode.x = { "" = "home" }`, true},
-		"an input":            {input, flag, "yes|", "", `recode.x = { "" = "no" }`, false},
-		"R's gaps":            {input, flag, "yes|NA", "missing = ['NA']", `recode.x = { NA = "no" }`, false},
-		"a number":            {input, "range = [0, 2], step = 1", "1.0|", "", `recode.x = { "" = "0" }`, false},
-		"beside another line": {input, flag, "ja|", "recode.x = { ja = 'yes' }", `recode.x = { ja = "yes", "" = "no" }`, false},
+		"an outcome":           {outcome, flag, "yes|", "", `recode.x = { "" = "no" }`, true},
+		"an outcome's no":      {outcome, flag, "no|", "", `recode.x = { "" = "yes" }`, false},
+		"an outcome's 0":       {outcome, "range = [0, 1], step = 1", "0|", "", `recode.x = { "" = "1" }`, false},
+		"its reference":        {outcome, "levels = ['mild', 'severe']", "mild|", "", `recode.x = { "" = "severe" }`, false},
+		"its event":            {outcome, "levels = ['mild', 'severe']", "severe|", "", `recode.x = { "" = "mild" }`, true},
+		"deaths come first":    {outcome, "levels = ['dead', 'home']", "dead|", "", `recode.x = { "" = "home" }`, true},
+		"a question's outcome": {question, flag, "yes|", "", `recode.x = { "" = "no" }`, false},
+		"an input":             {input, flag, "yes|", "", `recode.x = { "" = "no" }`, false},
+		"R's gaps":             {input, flag, "yes|NA", "missing = ['NA']", `recode.x = { NA = "no" }`, false},
+		"a number":             {input, "range = [0, 2], step = 1", "1.0|", "", `recode.x = { "" = "0" }`, false},
+		"beside another line":  {input, flag, "ja|", "recode.x = { ja = 'yes' }", `recode.x = { ja = "yes", "" = "no" }`, false},
 
-		"an input's no":     {options: input, variable: flag, cells: "no|"},
-		"both levels":       {options: outcome, variable: flag, cells: "yes|no||"},
-		"few gaps":          {options: outcome, variable: flag, cells: strings.Repeat("yes|", 9)},
-		"no value":          {options: input, variable: flag, cells: ""},
-		"a word":            {options: outcome, variable: flag + ", missing = ['unknown']", cells: "yes|unknown"},
-		"settled as no":     {options: outcome, variable: flag, cells: "yes|", mapping: `recode.x = { "" = "no" }`},
-		"settled as a gap":  {options: outcome, variable: flag, cells: "yes|", mapping: `recode.x = { "" = "" }`},
-		"an unused input":   {options: unused, variable: flag, cells: "yes|"},
-		"a study has begun": {options: begun, variable: flag, cells: "yes|"},
-		"a saved run":       {options: saved, variable: flag, cells: "yes|"},
-		"no network":        {variable: flag, cells: "yes|"},
+		"an input's no":      {options: input, variable: flag, cells: "no|"},
+		"both levels":        {options: outcome, variable: flag, cells: "yes|no||"},
+		"few gaps":           {options: outcome, variable: flag, cells: strings.Repeat("yes|", 9)},
+		"no value":           {options: input, variable: flag, cells: ""},
+		"a word":             {options: outcome, variable: flag + ", missing = ['unknown']", cells: "yes|unknown"},
+		"settled as no":      {options: outcome, variable: flag, cells: "yes|", mapping: `recode.x = { "" = "no" }`},
+		"settled as a gap":   {options: outcome, variable: flag, cells: "yes|", mapping: `recode.x = { "" = "" }`},
+		"an unused input":    {options: unused, variable: flag, cells: "yes|"},
+		"a study has begun":  {options: begun, variable: flag, cells: "yes|"},
+		"a saved run":        {options: saved, variable: flag, cells: "yes|"},
+		"a question's no":    {options: question, variable: flag, cells: "no|"},
+		"a question's input": {options: reading.Options{Events: []string{"age"}}, variable: flag, cells: "yes|"},
+		"no network":         {variable: flag, cells: "yes|"},
 	} {
 		d, m := parse(t, "[variable]\nage = { range = [0, 100] }\nx = {"+c.variable+"}", c.mapping)
 		m.Options = c.options

@@ -113,6 +113,23 @@ func guessCodePage(text []byte) string {
 	return best
 }
 
+// fitsWestern reports whether every byte of a text is ASCII, or else in windows-1252 a symbol or a letter of one and the same language.
+func fitsWestern(text []byte) bool {
+	return slices.ContainsFunc(codePages, func(p codePage) bool {
+		isForeign := func(c byte) bool { return c >= 0x80 && p.score(p.page.DecodeByte(c)) == 0 }
+		return p.page == charmap.Windows1252 && !slices.ContainsFunc(text, isForeign)
+	})
+}
+
+// asWestern returns what a text that was decoded by one of the codePages would be in windows-1252.
+func asWestern(text, encoding string) string {
+	used := codePages[slices.IndexFunc(codePages, func(p codePage) bool { return p.name == encoding })]
+	return strings.Map(func(r rune) rune {
+		c, _ := used.page.EncodeRune(r) // it has come from that page
+		return charmap.Windows1252.DecodeByte(c)
+	}, text)
+}
+
 // score rates a decoded character for the page's language: 0 if it is foreign, a little less than 1 for capitals and symbols, and more
 // for the frequent letters that tell Greek and Cyrillic pages apart.
 func (p *codePage) score(r rune) float64 {

@@ -34,7 +34,11 @@ func openDelimited(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 		s.separator = guessSeparator(s.text[s.body.at:], len(m.Columns))
 	}
 
-	return s, s.readNames(m)
+	if err := s.readNames(m); err != nil {
+		return s, err
+	}
+	s.offerWestern(data)
+	return s, nil
 }
 
 // decode turns the file into UTF-8. Code pages differ in few letters, so a guess yields to a page in which more of the dictionary's
@@ -58,9 +62,32 @@ func (s *sheet) decode(data []byte, m *Mapping, d *Dictionary) (err error) {
 		})
 		s.text, s.encoding, err = decode(data, better)
 	} else if s.encoding != "windows-1252" {
-		s.note(fmt.Sprintf("the file is decoded as %s; to change that, set encoding = \"…\" in table.toml", s.encoding))
+		s.note(s.describeGuess())
 	}
 	return err
+}
+
+func (s *sheet) describeGuess() string {
+	return fmt.Sprintf("the file is decoded as %s; to change that, set encoding = \"…\" in table.toml", s.encoding)
+}
+
+// offerWestern rewrites the note on a guessed code page if windows-1252 fits the file too, in which a lone µ is no Slovak ľ. It shows
+// a header in both readings, but no patient's cell.
+func (s *sheet) offerWestern(data []byte) {
+	at := slices.IndexFunc(s.findings, func(f Finding) bool { return f.Message == s.describeGuess() })
+	if at < 0 || !fitsWestern(data) {
+		return
+	}
+
+	note := &s.findings[at]
+	note.Message = fmt.Sprintf("the file is decoded as %s, but fits windows-1252 too", s.encoding)
+	note.Hint = `to read it that way, write encoding = "windows-1252" in table.toml`
+	for _, name := range s.names {
+		if other := asWestern(name, s.encoding); other != name && s.header > 0 {
+			note.Message += fmt.Sprintf(", in which the header %q is %q", name, other)
+			return
+		}
+	}
 }
 
 // encodingDoubt returns the end of a message about a column that is not found, if a guessed encoding may have garbled its header.

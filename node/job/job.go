@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
+	"consilium/internal/model/outcome"
 	"consilium/internal/model/outofrange"
 	"consilium/internal/node/auditlog"
 	"consilium/internal/node/keyrequest"
@@ -322,7 +324,22 @@ func (j *Job) Begin() error {
 	if err := j.Table.Begin(j.dir()); err != nil {
 		return err
 	}
-	return outofrange.Save(j.dir(), j.OutOfRange) // for the results, which may be written after the snapshot is gone
+	// The results may be written after the snapshot is gone.
+	return outofrange.Save(j.dir(), slices.Concat(j.OutOfRange, j.describeLoneOutcomes()))
+}
+
+// describeLoneOutcomes warns of the outcomes of statistical questions that this hospital's table may write as "yes" or nothing.
+func (j *Job) describeLoneOutcomes() (sentences []string) {
+	if j.Fit == nil || outcome.TrainingOf(slices.Collect(maps.Values(j.Study.Analysis)), nil) != nil {
+		return nil
+	}
+	for _, f := range j.Fit.Findings {
+		if outofrange.IsLoneLevel(f) {
+			sentences = append(sentences, fmt.Sprintf("In your table, %s %s. The study took empty for unknown, which can make the results "+
+				"wrong. %s.", f.Variable, f.Message, words.Capital(f.Hint)))
+		}
+	}
+	return sentences
 }
 
 // Write writes the results of a finished study into a folder. state is the study's last one.

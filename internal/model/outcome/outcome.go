@@ -36,6 +36,7 @@ func DraftOptions(questions []string) reading.Options {
 	options.WithoutRanges = call.IsTrue("adaptive")
 	options.ListsCodes = call.IsTrue("adaptive") || call.IsTrue("tolerant")
 	options.Training = TrainingOf(questions, nil)
+	options.Events = EventsOf(questions)
 	return options
 }
 

@@ -5,6 +5,8 @@ import (
 
 	"consilium/internal/model/nnetcall"
 	"consilium/internal/model/reading"
+	"consilium/model/analysis"
+	"consilium/model/formula"
 )
 
 // TrainingOf returns how nodes and rehearsals read a table for some questions, or nil unless all of them are networks. used has their
@@ -25,6 +27,27 @@ func TrainingOf(questions, used []string) *reading.Training {
 		training.Events = append(training.Events, event.String())
 	}
 	return training
+}
+
+// EventsOf returns the left sides of some questions' formulas, without Surv() and the like.
+func EventsOf(questions []string) (events []string) {
+	var visit func(e formula.Expr)
+	visit = func(e formula.Expr) {
+		if e.Kind == formula.Operator && e.Text == "~" && len(e.Args) == 2 {
+			event, _, _ := unwrap(e.Args[0])
+			events = append(events, event.String())
+			return
+		}
+		for _, argument := range e.Args {
+			visit(argument)
+		}
+	}
+
+	for _, text := range questions {
+		e, _ := analysis.Parse(text) // the question reports a mistake
+		visit(e)
+	}
+	return events
 }
 
 // Subtracted returns the variables that a single network with filled gaps only subtracts from its dot. Their values do not matter.

@@ -43,6 +43,8 @@ type Options struct {
 
 	// Training is set if all questions are networks. The reader then settles some findings that a person would have to decide.
 	Training *Training
+	// Events has the outcomes of questions that are no Training, as expressions. They only lead to warnings.
+	Events []string
 	// Tolerance is set for a network with tolerant = TRUE or adaptive = TRUE. Unlike Training, it changes values.
 	Tolerance *Tolerance
 }
