@@ -111,6 +111,6 @@ func TestAPlainScriptIsToldHowToJoin(t *testing.T) {
 	w.write("plain.py", "echo epoch 1") // sh stands in for Python
 	for command, code := range map[string]int{"demo": exitInput, "sim --away 0": exitInput, "testnet up": exitFailed} {
 		w.expect(w.run(code, command+" patients.csv --program 'sh plain.py'"), "plain.py does not mention consilium", "consilium.fit(",
-			"optimiser and DataLoader then have no effect")
+			"optimizer=optimizer, epochs=")
 	}
 }

@@ -59,6 +59,24 @@ func (r Request) IsScript() bool {
 	return len(r.Command) > 0 && (r.Reads != "" || readSource(r.Dir, r.Command).hasLoop)
 }
 
+var missingModule = regexp.MustCompile(`No module named '([\w.]+)'|cannot import name '(\w+)'`)
+
+// LackedModules returns the modules that a program imports from its folder and that its bundle lacks, if its output says that it has
+// failed for want of one of them. The text cannot show every script: the loop's arguments may stand in **options.
+func (r Request) LackedModules(b *trainer.Bundle, output string) []string {
+	unpacked := slices.DeleteFunc(readSource(r.Dir, r.Command).modules, func(name string) bool {
+		return slices.ContainsFunc(b.Files, func(f trainer.File) bool { return f.Name == name })
+	})
+
+	for _, match := range missingModule.FindAllStringSubmatch(output, -1) {
+		wanted := "/" + strings.ReplaceAll(match[1]+match[2], ".", "/") + "/"
+		if slices.ContainsFunc(unpacked, func(name string) bool { return strings.Contains("/"+strings.TrimSuffix(name, ".py")+"/", wanted) }) {
+			return unpacked
+		}
+	}
+	return nil
+}
+
 // ReadsFolders reports whether Tables are folders for the program to read, as opposed to tables or folders of images to list.
 func (r Request) ReadsFolders() bool {
 	return r.Reads != "" && slices.ContainsFunc(r.Tables, reads.IsDir)

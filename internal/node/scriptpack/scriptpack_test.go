@@ -49,15 +49,39 @@ func expectFiles(t *testing.T, r Request, want string) *Pack {
 func TestOnlyTheLoopsArgumentsMakeAScript(t *testing.T) {
 	for text, want := range map[string]bool{
 		withLoop: true,
-		"import os, consilium as c\nc.fit(Net(), # )\n  data, optimizer = o)": true,
-		"from consilium import fit\nfit(m, d, scheduler=s)":                   true,
-		"import consilium\nconsilium.fit(Net(epochs=3), data)":                false,
-		"import consilium\nkeras.fit(x, epochs=3)":                            false,
-		"import consilium\n# consilium.fit(m, epochs=3)":                      false,
-		"import consilium\n'''\nconsilium.fit(m, epochs=3)'''":                false,
+		"import os, consilium as c\nc.fit(Net(), # )\n  data, optimizer = o)":          true,
+		"from consilium import fit\nfit(m, d, scheduler=s)":                            true,
+		"import consilium\nconsilium.fit(Net(epochs=3), data)":                         false,
+		"from consilium import fit\nclass B:\n def  fit(self, epochs=3): pass\nfit(m)": false,
+		"from consilium import fit\nfit(m, measure=lambda m, b={1: 2}, epochs=3: 0)":   false,
+		"from consilium import fit\nfit(m, measure=lambda m, b: b[0:1], epochs=3)":     true,
+		"from consilium import fit\nrefit(epochs=3); keras.\\\n fit(epochs=3)":         false,
+		"import consilium\nconsilium.fit(m, **options)":                                false,
+		"import consilium\nkeras.fit(x, epochs=3)":                                     false,
+		"import consilium\n# consilium.fit(m, epochs=3)":                               false,
+		"import consilium\n'''\nconsilium.fit(m, epochs=3)'''":                         false,
 	} {
 		if got := project(t, text).IsScript(); got != want {
 			t.Errorf("%q is a script: %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestModulesAreAddedOnlyForLackOfOne(t *testing.T) {
+	r := project(t, "import torch, util\nfrom nets import unet", "util.py", "", "nets/unet.py", "", "unused.py", "")
+	r.Files = []string{"train.py"}
+	packed := expectFiles(t, r, "train.py")
+
+	for output, want := range map[string]string{
+		"ModuleNotFoundError: No module named 'util'":        "util.py nets/unet.py",
+		"ModuleNotFoundError: No module named 'nets'":        "util.py nets/unet.py",
+		"ImportError: cannot import name 'unet' from 'nets'": "util.py nets/unet.py",
+		"ModuleNotFoundError: No module named 'torch'":       "",
+		"ModuleNotFoundError: No module named 'net'":         "",
+		"FileNotFoundError: 'util'":                          "",
+	} {
+		if got := strings.Join(r.LackedModules(packed.Bundle, output), " "); got != want {
+			t.Errorf("after %q: got %q, want %q", output, got, want)
 		}
 	}
 }

@@ -28,6 +28,7 @@ var (
 	commentOrString = regexp.MustCompile(`#.*|(?s:""".*?"""|'''.*?''')|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'`)
 	importStatement = regexp.MustCompile(`(?m)(?:^|[;:])[ \t]*(?:from[ \t]+([\w.]+)[ \t]+)?import\b[ \t]*(\([^)]*\)|[^\n;]*)`)
 	loopArgument    = regexp.MustCompile(`\b(optimi[sz]er|scheduler|epochs|max_grad_norm)\s*=[^=]`)
+	lambdaHead      = regexp.MustCompile(`\blambda\b[^:]*:`)
 	writesFile      = regexp.MustCompile(`to_csv|savetxt|,\s*(mode\s*=\s*)?["'][wa][bt+]?["']`)
 	configWord      = regexp.MustCompile(`[\pL\pN_./-]+`)
 )
@@ -137,23 +138,28 @@ func (s *source) addText(text string) {
 	}
 }
 
-// passesLoop reports whether a call of a function has one of the loop's keywords among its own arguments.
+// passesLoop reports whether a call of a function has one of the loop's keywords among its own arguments. The parameters of a
+// definition of that name, or of a lambda, do not count.
 func passesLoop(code, function string) bool {
-	call := regexp.MustCompile(`(?:^|[^\w.])` + regexp.QuoteMeta(function) + `\s*\(`)
-	for _, span := range call.FindAllStringIndex(code, -1) {
+	call := regexp.MustCompile(`(\bdef\s+|\.\s*)?\b` + regexp.QuoteMeta(function) + `\s*\(`)
+	for _, span := range call.FindAllStringSubmatchIndex(code, -1) {
+		if span[2] >= 0 { // a definition, or another object's method
+			continue
+		}
+
 		var own []byte
 		for i, depth := span[1], 1; i < len(code) && depth > 0; i++ {
 			if depth == 1 {
 				own = append(own, code[i])
 			}
 			switch code[i] {
-			case '(':
+			case '(', '[', '{':
 				depth++
-			case ')':
+			case ')', ']', '}':
 				depth--
 			}
 		}
-		if loopArgument.Match(own) {
+		if loopArgument.Match(lambdaHead.ReplaceAll(own, nil)) {
 			return true
 		}
 	}

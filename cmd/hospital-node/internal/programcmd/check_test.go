@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/model/loop"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/trainer"
@@ -104,6 +105,45 @@ func TestProgramCheckNamesTheSwitchWhereAStepIsSlow(t *testing.T) {
 		text, costs := describeEncryption(sum), encryptedCosts(sum)
 		if strings.Contains(text, "hybrid = true") != want.isSlow || len(costs) != want.estimates || costs[0].Sent < int64(9*8*weights) {
 			t.Errorf("%d weights: %+v\n%s", weights, costs, text)
+		}
+	}
+}
+
+func TestProgramCheckAddsTheModulesThatAProgramLacks(t *testing.T) {
+	long.SkipIfShort(t)
+	const python = "/usr/bin/python3"
+	if exec.Command(python, "-c", "import importlib.util as u; u.find_spec('numpy').name").Run() != nil {
+		t.Skip("no Python with numpy here")
+	}
+
+	t.Chdir(t.TempDir())
+	t.Setenv("OMP_NUM_THREADS", "1")
+	require.NoError(t, os.WriteFile("net.py", []byte("import numpy\ntensors = [('w', numpy.zeros(2, 'f4'))]\n"), 0o600))
+	text := "import consilium, net\nfor task in consilium.rounds(net.tensors):\n    task.answer(task.arrays(), 40)\n"
+	require.NoError(t, os.WriteFile("train.py", []byte(text), 0o600))
+
+	f := &CheckFlags{Out: "program.toml", estimate: estimateFlags{hospitals: 4, line: 100}}
+	f.Command = []string{python, "train.py"}
+	r, err := checkProgram(t.Context(), &cli.App{Stdout: io.Discard, Stderr: io.Discard}, f)
+	require.NoError(t, err)
+	if !slices.Contains(r.Packed, "net.py") {
+		t.Errorf("packed %v, want net.py too", r.Packed)
+	}
+}
+
+func TestTheEstimateSaysWhichExamplesMakeAScriptsRounds(t *testing.T) {
+	f := estimateFlags{hospitals: 4, line: 100}
+	plan, err := f.plan(&trainer.Bundle{
+		Method:  "fit",
+		Tensors: []trainer.Tensor{{Name: "w", DType: "F32", Shape: []int{2}}},
+		Loop:    &loop.Loop{Epochs: 8},
+	})
+	require.NoError(t, err)
+
+	text := f.describe(plan, f.estimate(plan, 0, 1600), 1600)
+	for _, want := range []string{"rounds = 200", "1,600 examples at each hospital", "epochs make 56 rounds"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q in:\n%s", want, text)
 		}
 	}
 }

@@ -24,7 +24,7 @@ type estimateFlags struct {
 }
 
 func (f *estimateFlags) define(flags *pflag.FlagSet) {
-	flags.IntVar(&f.rounds, "rounds", 0, "for the estimate: rounds of training (default 10; fit: 200)")
+	flags.IntVar(&f.rounds, "rounds", 0, "for the estimate: rounds of training (default 10; fit: 200, or by the script's epochs)")
 	flags.IntVar(&f.batch, "batch", 0, "for the estimate: batch size of consilium.fit, over all hospitals (default 256)")
 	flags.IntVar(&f.hospitals, "hospitals", 4, "for the estimate: number of hospitals")
 	flags.Float64Var(&f.line, "line", 100, "for the estimate: Mbit/s of the slowest hospital's link")
@@ -150,8 +150,8 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * written)}
 }
 
-// describe writes the costs as a table.
-func (f *estimateFlags) describe(b *trainer.Bundle, costs []trainingCost) string {
+// describe writes the costs as a table, given the examples of the trial.
+func (f *estimateFlags) describe(stated *trainer.Plan, costs []trainingCost, examples int) string {
 	var text strings.Builder
 	fmt.Fprintf(&text, "\nEach of %d hospitals, with this machine and %v Mbit/s, would spend about:\n", f.hospitals, f.line)
 
@@ -162,7 +162,11 @@ func (f *estimateFlags) describe(b *trainer.Bundle, costs []trainingCost) string
 	}
 	_ = w.Flush() // into memory
 
-	if b.Fit() && b.Loop == nil {
+	if alone := stated.RoundsFor(examples); alone != stated.Rounds {
+		fmt.Fprintf(&text, "That assumes %s at each hospital. If these are the examples of all hospitals, the script's epochs make %s:\n"+
+			"--rounds %d estimates that.\n", words.Count(examples, "example"), words.Count(alone, "round"), alone)
+	}
+	if stated.Fit() && stated.Loop == nil {
 		text.WriteString("The last row assumes twice the rate, at which the larger batch tends to need half the rounds.\n")
 	}
 	return text.String() + "\n"

@@ -44,6 +44,8 @@ type CheckFlags struct {
 	IsSentUnread bool // the pack is proposed at once, unless a check has doubts
 
 	home, study string
+
+	output *outputTail // of the last trial
 }
 
 // CheckReport is the result of program check.
@@ -181,17 +183,7 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	if data := cmp.Or(f.table, f.folder, f.Reads); data != "" {
 		f.Tables = []string{data}
 	}
-	b, err := f.BundleFiles(ctx, a)
-	if err != nil {
-		return nil, err
-	}
-	a.Printf("%s", packcheck.List(b))
-
-	found, packWarnings, err := searchPack(ctx, b, ".", exports, parsed)
-	if err := cmp.Or(err, found.Err()); err != nil {
-		return nil, cli.BadInput(err)
-	}
-	r, err := f.Try(ctx, a, b, cmp.Or(parsed...))
+	b, r, err := f.packAndTry(ctx, a, exports, parsed)
 	if err != nil {
 		return nil, err
 	}
@@ -206,7 +198,6 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	r.Encrypted = encryptedCosts(encrypted)
 
 	r.File = f.Out
-	r.Warnings = append(r.Warnings, packWarnings...)
 	if err := SavePack(b, f.Out); err != nil {
 		return nil, err
 	}
@@ -216,7 +207,7 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 		study.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
 		r.Change, r.Norm)
 	r.advise(a, b)
-	a.Printf("%s", f.estimate.describe(b, r.Costs))
+	a.Printf("%s", f.estimate.describe(stated, r.Costs, r.Examples))
 	a.Printf("A node needs about %s of memory, in addition to the program's.\n%s\n", words.Bytes(r.Memory), describeEncryption(encrypted))
 	if b.Initial != nil {
 		a.Printf("%s (%s) has the untrained model. Keep it beside %s: hospitals fetch it when they have approved the study.\n",
@@ -235,6 +226,31 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 		a.Printf("\n%s\n", warning)
 	}
 	return r, nil
+}
+
+// packAndTry bundles the program's files, searches them for the patients of some exports, and tries the program.
+func (f *CheckFlags) packAndTry(ctx context.Context, a *cli.App, exports []string, parsed []*table.Table) (*trainer.Bundle, *CheckReport,
+	error) {
+	b, err := f.BundleFiles(ctx, a)
+	if err != nil {
+		return nil, nil, err
+	}
+	a.Printf("%s", packcheck.List(b))
+
+	found, packWarnings, err := searchPack(ctx, b, ".", exports, parsed)
+	if err := cmp.Or(err, found.Err()); err != nil {
+		return nil, nil, cli.BadInput(err)
+	}
+
+	r, err := f.Try(ctx, a, b, cmp.Or(parsed...))
+	if f.AddLackedModules(a, b, err) {
+		return f.packAndTry(ctx, a, exports, parsed)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	r.Warnings = append(r.Warnings, packWarnings...)
+	return b, r, nil
 }
 
 // fitBatch is the default batch of consilium.fit.
