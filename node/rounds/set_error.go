@@ -84,7 +84,8 @@ func (e *SetError) Error() string {
 		with = e.verb("With it", "With them")
 		remedy = "A study that leaves out other hospitals than an earlier one, as each fold of a validation does, needs their consent"
 		if e.isTrained {
-			remedy = "This training has reached a model of that study. Another learning rate avoids that or, for nnet, another seed"
+			remedy = "This training has reached a model of that study. Another learning rate avoids that or, for an nnet with hidden " +
+				"units, another seed"
 		}
 	case setAdded:
 		now = is + " in this roster"

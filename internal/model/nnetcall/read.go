@@ -87,6 +87,14 @@ func (c Call) IsTrue(name string) bool {
 	return strings.HasPrefix(strings.ToUpper(c.Option(name)), "T")
 }
 
+// DependsOnSeed reports whether the seed draws the initial weights of every network among some questions. A regression starts from
+// zero, unless it redraws.
+func DependsOnSeed(questions analysis.Together) bool {
+	return !slices.ContainsFunc(All(questions), func(c Call) bool {
+		return !c.Has("hidden") && !c.IsTrue("redraw") && c.Option("optimiser") != "carried-lbfgs"
+	})
+}
+
 // IsWrapped reports whether the question has another call around this one, such as summary(…).
 func (c Call) IsWrapped() bool {
 	whole, _ := formula.Parse(c.text) // Read has parsed it

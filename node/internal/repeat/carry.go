@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/nnetcall"
 	"consilium/model/analysis"
 	"consilium/node"
 	"consilium/node/internal/driver"
@@ -25,6 +26,7 @@ type CarryError struct {
 
 	wereAbsent bool     // they missed rounds of the earlier study; otherwise they may miss rounds of this one
 	hasBoth    bool     // another earlier study has the other value, so that changing it would not help
+	isUnseeded bool     // another seed would lead to the same models
 	revealed   []string // by the study already
 }
 
@@ -37,9 +39,13 @@ func (e *CarryError) Error() string {
 			"the two would reveal %s", e.Earlier, words.And(names), rounds.OwnTotals(names))
 	}
 
-	advice := fmt.Sprintf("Write carry = %v, or choose another seed", e.Carried)
+	change := "another seed"
+	if e.isUnseeded {
+		change = "another learning rate"
+	}
+	advice := fmt.Sprintf("Write carry = %v, or choose %s", e.Carried, change)
 	if e.hasBoth {
-		advice = "Choose another seed"
+		advice = "Choose " + change
 	}
 	return fmt.Sprintf(`%s. %s, or accept the disclosure with reveals = ["%s"]`, risk, advice,
 		strings.Join(slices.Concat(e.revealed, e.Hospitals), `", "`))
@@ -77,6 +83,7 @@ func (c Comparison) CheckCarry() error {
 	}
 
 	refusal.revealed = c.Study.Reveals
+	refusal.isUnseeded = !nnetcall.DependsOnSeed(c.Study.Questions())
 	refusal.hasBoth = slices.ContainsFunc(c.Earlier, func(e *study.Study) bool { return carries(e) == carries(c.Study) && c.dependsOnCarry(e) })
 	return refusal
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/nnetcall"
 	"consilium/internal/node/outline"
 	"consilium/model/analysis"
 	"consilium/node/internal/attendance"
@@ -28,7 +29,11 @@ import (
 func remedy(s *study.Study) string {
 	switch s.Kind() {
 	case study.Questions:
-		return `To avoid that, propose the study with another seed or learning rate. Beside a rate, write optimiser = "adam".`
+		change := "another learning rate"
+		if nnetcall.DependsOnSeed(s.Questions()) {
+			change = "another seed or learning rate"
+		}
+		return "To avoid that, propose the study with " + change + `. Beside a rate, write optimiser = "adam".`
 	case study.Program: // its rounds get new random seeds in each study, which it may or may not use
 		return "A program that trains on random batches is not affected. For any other, propose the study with another learning rate."
 	}
