@@ -3,6 +3,7 @@ package testnet
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -59,7 +60,37 @@ func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
 	if examples < total {
 		caption += fmt.Sprintf(" (a round of training had %s of the %s, on average)", words.Thousands(examples), words.Count(total, unit))
 	}
-	return comparisonText(caption, rows)
+	return comparisonText(caption, rows) + paragraph(ask.describeBetterAlone(models, joint))
+}
+
+// describeBetterAlone names the hospital whose own model is clearly better than the joint one, or returns "". alone has a model for
+// each hospital.
+func (ask AskOptions) describeBetterAlone(alone []analysis.Evaluation, joint analysis.Evaluation) string {
+	// The second term is the largest standard error of a proportion, so that few test patients raise no alarm.
+	margin := max(0.03, 0.5/math.Sqrt(float64(joint.Tested)))
+
+	for _, metric := range []string{"auc", "concordance", "r.squared", "accuracy"} {
+		together, isMeasured := joint.Metrics[metric]
+		if !isMeasured {
+			continue
+		}
+
+		best, most := "", together+margin
+		for i, model := range alone {
+			if own, has := model.Metrics[metric]; has && own > most {
+				best, most = ask.Names[i], own
+			}
+		}
+		switch {
+		case best == "":
+			return ""
+		case ask.demo.Reseeded == "":
+			return fmt.Sprintf("The model of %s alone is clearly better. Check whether all hospitals mean the same by their columns.", best)
+		}
+		return fmt.Sprintf("The model of %s alone is clearly better, so the joint training may have ended in a poor optimum. This line "+
+			"starts it from other weights, and draws other test patients:\n  %s", best, ask.demo.Reseeded)
+	}
+	return ""
 }
 
 // addMetrics adds a column for each metric of the last model. The first row is the head, and each other belongs to a model.

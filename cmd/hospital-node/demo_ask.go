@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"consilium/cmd/hospital-node/internal/cli"
@@ -16,6 +17,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
+	"consilium/internal/model/nnetcall"
 	reports "consilium/model/report"
 	"consilium/node/job"
 	"consilium/node/results"
@@ -32,6 +34,7 @@ func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v ve
 
 	d.demo.Forecast = v.forecast
 	d.demo.EndsWithModel = d.kind == outcomeKind && !a.JSON
+	d.demo.Reseeded = d.reseededCommand()
 	result, err := d.runDemo(ctx, a, m, testnetProgress(a).Event)
 	if d.demo.IsBrief {
 		d.remarkOnColumns(a)
@@ -42,6 +45,9 @@ func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v ve
 	answers := result.Report.(*testnet.AskReport)
 	answers.Replay = d.replayCommand()
 	answers.Notes = slices.Concat(answers.Notes, v.remarks, v.warnings)
+	if v.consent != "" {
+		answers.Notes = append(answers.Notes, v.consent)
+	}
 	page.Hospitals = answers.Hospitals
 	page.Dictionary = result.Dictionary
 	page.Answers = answers.Answers
@@ -55,10 +61,11 @@ func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v ve
 		for _, answer := range answers.Answers {
 			studycmd.PrintMethod(a, answer.NoteFacts.OnMethod(), answer.Glance)
 		}
-		v.print(a)
+		nextStep := ""
 		if d.kind == outcomeKind && answers.Answers[0].Model != nil {
-			a.Printf("\n%s", d.describeNextStep())
+			nextStep = "\n" + d.describeNextStep()
 		}
+		v.print(a, nextStep)
 
 		// If some questions were refused, the command fails, although the other answers are printed and saved.
 		if without := job.Unanswered(answers.Answers); without != nil {
@@ -66,6 +73,21 @@ func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v ve
 		}
 	}
 	return &askedReport{answers, titledAnswers(page)}, err
+}
+
+// reseededCommand returns the demo of --outcome as a call with another seed, which --seed does not reach. It returns "" without hidden
+// units, where every seed ends in the same optimum.
+func (d *design) reseededCommand() string {
+	if d.resolved == nil {
+		return ""
+	}
+	if call, _ := nnetcall.Read(d.resolved.Call.Text); !call.Has("hidden") || call.Has("seed") {
+		return ""
+	}
+
+	call := nnetcall.With(d.resolved.Call.Text, nnetcall.Option{Name: "seed", Value: "2"})
+	flags := typedFlags(d.flags, strings.Fields("json quiet verbose out outcome without model rounds rate decay test-fraction")...)
+	return strings.Join(slices.Concat([]string{d.path()}, cli.QuoteAll(d.tables), flags, []string{"--ask", words.Shell(call)}), " ")
 }
 
 // describeNextStep gives the commands that lead from a demo's model to predictions.

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"math"
 	"regexp"
 	"strconv"
@@ -122,5 +123,45 @@ func TestASweepDescribesAScriptedAbsence(t *testing.T) {
 	w.expect(typeCommand(t, exitOK, strings.Fields(sweep+"--rounds 2 --away 0,0.1 --out "+t.TempDir())...), "Training alone, the best hospital")
 	if auc := figuresAfter(t, printed, `AUC +in a sum.*\n.* (0\.\d+) +3\.9\d `)[0]; !(auc > 0.5) || strings.Contains(printed, "random outage") {
 		t.Errorf("want an AUC, and no random outages:\n%s", printed)
+	}
+}
+
+func TestADemoOffersAnotherSeedAfterAPoorOptimum(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	printed := w.run(exitOK, "demo aachen.csv chur.csv dresden.csv --outcome readmitted --model mlp")
+	line := regexp.MustCompile(`aachen alone is clearly better.*\n +hospital-node (.*)`).FindStringSubmatch(printed)
+	if line == nil {
+		t.Fatalf("want a line with another seed in:\n%s", printed)
+	}
+
+	const auc = `Result: .* AUC ([\d.]+)`
+	if before, after := figuresAfter(t, printed, auc), figuresAfter(t, w.run(exitOK, line[1]), auc); !(after[0] > before[0]) {
+		t.Errorf("the AUC goes from %v to %v", before, after)
+	}
+}
+
+func TestADemoEndsWithTheConsentThatPartnersWouldNeed(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	for i, name := range []string{"a.csv", "b.csv", "c.csv"} {
+		rows := "age,stage,referred,died\n50,,no,no\n"
+		for row := range 300 {
+			isReferred := i == 0 && row%4 == 3 || i > 0 && row%5 == 0
+			word := map[bool]string{false: "no", true: "yes"}
+			rows += fmt.Sprintf("%d,%s,%s,%s\n", 30+row*7%53, []string{"I", "II", "III", "IV"}[row%4], word[isReferred], word[row%7 <= row%4])
+		}
+		w.write(name, rows)
+	}
+
+	const demo = "demo a.csv b.csv c.csv --outcome died"
+	printed := w.run(exitOK, demo)
+	w.expect(printed, "which the rows of b.csv and c.csv contradict")
+	if !strings.HasSuffix(strings.TrimSpace(printed), demo+" --without referred") {
+		t.Errorf("want the line with --without at the end of:\n%s", printed)
 	}
 }

@@ -25,6 +25,7 @@ type verdict struct {
 	forecast *rehearsal.Forecast // nil if there is none
 	warnings []string
 	remarks  []string
+	consent  string // the warning that partners would have to consent to merged stages, which is printed last; or ""
 }
 
 // foretell takes the way of real nodes through the rehearsal's tables. It reports no error, since the rehearsal itself reports bad input.
@@ -67,7 +68,27 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 			"column there.", nodes, words.And(suspects)))
 	}
 	v.warnings = append(v.warnings, v.forecast.Doubts...)
+	v.consent = d.describeConsent(nodes, v.forecast)
 	return v
+}
+
+// describeConsent warns of merged stages that stop the approval of some hospitals, or returns "".
+func (d *design) describeConsent(nodes string, f *rehearsal.Forecast) string {
+	if f.Merged == nil {
+		return ""
+	}
+
+	var inputs, flags []string
+	for _, merged := range f.Merged {
+		inputs = words.Add(inputs, merged.Input)
+		flags = words.Add(flags, merged.Flag)
+	}
+	text := fmt.Sprintf("%s would tell some levels of %s apart only by %s, which the rows of %s contradict. That can make the model wrong, "+
+		"so an approval there needs a consent.", nodes, words.And(inputs), words.And(flags), words.And(f.Contradicting))
+	if d.kind != outcomeKind {
+		return text
+	}
+	return text + " To keep the levels apart:\n" + d.lineWithout(flags)
 }
 
 // canForetell reports whether flags that `study propose` takes describe a network on tables.
@@ -229,13 +250,20 @@ func (v verdict) forSweep(split string) verdict {
 	if strings.Contains(split, ":") {
 		v.remarks = slices.Concat(v.remarks, v.warnings)
 		v.warnings = nil
+		v.consent = ""
 	}
 	return v
 }
 
-func (v verdict) print(a *cli.App) {
+// print prints the verdict around the text that says what to do next, which may be empty.
+func (v verdict) print(a *cli.App, nextStep string) {
 	for _, remark := range v.remarks {
 		a.Progressf("%s", remark)
 	}
 	a.WarnAll(v.warnings)
+
+	a.Printf("%s", nextStep)
+	if v.consent != "" {
+		a.Warnf("%s", v.consent)
+	}
 }

@@ -63,7 +63,7 @@ func prepareDemo(t *testing.T, line string) (*design, string) {
 	var out strings.Builder
 	a := &cli.App{Stdout: &out, Stderr: &out, Verbose: true}
 	d.explainOutcome(a)
-	d.foretell(t.Context()).withRules().print(a)
+	d.foretell(t.Context()).withRules().print(a, "")
 	return d, out.String()
 }
 

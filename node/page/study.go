@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
+	"consilium/internal/model/outofrange"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/node/health"
 	"consilium/model/plain"
@@ -36,6 +37,7 @@ type studyView struct {
 	Misfits             []string // what the data team has to do first
 	Weigh               []string
 	Reveals             []revealed
+	Merged              []service.Consent
 	Earlier             []earlier
 	EarlierNote         string
 	Compared            bool // the comparison with earlier studies is shown, as it is until the study starts
@@ -136,7 +138,11 @@ func (p *Server) view(f *service.Shown) studyView {
 		v.Blocked = "Your data team has to prepare the table first. You can reject the study already."
 	}
 	for _, c := range f.Consents {
-		v.Reveals = append(v.Reveals, p.revealed(c))
+		if strings.HasPrefix(c.Code, outofrange.MergedConsent) {
+			v.Merged = append(v.Merged, c)
+		} else {
+			v.Reveals = append(v.Reveals, p.revealed(c))
+		}
 	}
 
 	v.Decisions = p.decisions(f)

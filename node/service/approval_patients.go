@@ -72,7 +72,7 @@ func describeImplausible(j *job.Job) (sentences []string) {
 	return slices.Concat(sentences, describeLoneLevels(j), describeRecordNumbers(j))
 }
 
-// describeLoneLevels names the inputs that this hospital's table may write as "yes" or nothing, with the lines that say what is meant.
+// describeLoneLevels names the variables that this hospital's table may write as "yes" or nothing, with the lines that say what is meant.
 func describeLoneLevels(j *job.Job) (sentences []string) {
 	for _, f := range j.Fit.Findings {
 		if outofrange.IsLoneLevel(f) {
@@ -83,7 +83,7 @@ func describeLoneLevels(j *job.Job) (sentences []string) {
 	if sentences == nil {
 		return nil
 	}
-	return append(sentences, "Then import the table again. Otherwise the study takes empty for unknown, which can make the model wrong.")
+	return append(sentences, "Then import the table again. Otherwise the study takes empty for unknown, which can make the results wrong.")
 }
 
 // describeRecordNumbers names the columns by which this hospital's table may have fewer patients than the study counts.

@@ -55,9 +55,18 @@ func DescribeLostFlags(t *table.Table, questions []string) (sentences []string) 
 	return sentences
 }
 
-// DescribeMergedStages warns a hospital in whose table a flag does not tell apart the stages that a network has merged for its sake. The
-// proposer's table alone decides on that, and may only show a local habit.
-func DescribeMergedStages(t *table.Table, questions []string) (sentences []string) {
+// MergedStages is an ordered input whose stages a network has merged for the sake of a flag, which does not tell them apart in a
+// hospital's table. The proposer's table alone decides on that, and may only show a local habit.
+type MergedStages struct {
+	Input, Flag string
+	Warning     string // for lay readers
+}
+
+// MergedConsent begins the code of the consent that a partner's approval needs in that case. The input's name follows.
+const MergedConsent = "merged:"
+
+// FindMergedStages returns the merged stages that a hospital's table contradicts.
+func FindMergedStages(t *table.Table, questions []string) (found []MergedStages) {
 	call, _ := nnetcall.Only(questions)
 	lists := call.Lists()
 	for _, stage := range t.Dictionary.Entries(nil) {
@@ -67,12 +76,13 @@ func DescribeMergedStages(t *table.Table, questions []string) (sentences []strin
 		}
 
 		if c := crossTabulate(t, by[0], stage.Name); c.exceptions >= minNotable && !c.isDetermined() {
-			sentences = append(sentences, fmt.Sprintf("%s: the model tells %s apart only by %s, which does not follow it in your table. That "+
-				"can make the model wrong, so ask the proposer to leave out %[3]s.",
-				label(stage), words.And(lists[nnetcall.Merged][stage.Name]), label(t.Dictionary.Entries(by)[0])))
+			warning := fmt.Sprintf("%s: the model tells %s apart only by %s, which does not follow it in your table. That can make the "+
+				"model wrong, so ask the proposer to add `--without %s`.",
+				label(stage), words.And(lists[nnetcall.Merged][stage.Name]), label(t.Dictionary.Entries(by)[0]), words.Shell(by[0]))
+			found = append(found, MergedStages{stage.Name, by[0], warning})
 		}
 	}
-	return sentences
+	return found
 }
 
 // minNotable is the number of rows from which a flag's departure from its stage deserves a warning.

@@ -65,7 +65,10 @@ func TestAHospitalWhoseFlagDepartsFromItsStageIsWarned(t *testing.T) {
 		{merged, "2,no\n0,yes\n", "Stage: the model tells 0 and 2 apart only by Spread,"},
 	} {
 		read := readStaged(t, strings.Repeat("0,no\n0,no\n1,no\n"+c.rows, 10))
-		got := strings.Join(append(DescribeLostFlags(read, []string{c.call}), DescribeMergedStages(read, []string{c.call})...), " ")
+		got := strings.Join(DescribeLostFlags(read, []string{c.call}), " ")
+		for _, merged := range FindMergedStages(read, []string{c.call}) {
+			got += merged.Warning
+		}
 		if !strings.HasPrefix(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: got %q", c, got)
 		}

@@ -3,6 +3,8 @@ package rehearsal
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 
 	"consilium/internal/base/words"
 	"consilium/internal/model/outofrange"
@@ -23,6 +25,10 @@ type Forecast struct {
 	Tables    []*table.Table
 	Suspects  []string // the inputs that a tolerant network replaces for many patients, each with their number and its table
 	Doubts    []string // the findings on inputs that a table may write as "yes" or nothing, each with its table
+
+	// Contradicting has the tables that contradict a network's merged stages, and Merged has these stages, once each.
+	Contradicting []string
+	Merged        []outofrange.MergedStages
 }
 
 // NewForecast reads each hospital's table as its node would.
@@ -54,6 +60,13 @@ func (f *Forecast) read(ctx context.Context, s *study.Study, m *table.Mapping) e
 	}
 
 	f.Tables = append(f.Tables, rows)
+	for _, merged := range outofrange.FindMergedStages(rows, slices.Collect(maps.Values(s.Analysis))) {
+		f.Contradicting = words.Add(f.Contradicting, m.Source())
+		if !slices.Contains(f.Merged, merged) {
+			f.Merged = append(f.Merged, merged)
+		}
+	}
+
 	var rare []string
 	for _, suspect := range outofrange.Suspects(rows, s.VariablesRead()) {
 		text := fmt.Sprintf("%s for %s of the %s in %s", suspect.Variable, words.Thousands(suspect.Patients),

@@ -27,6 +27,8 @@ type Demo struct {
 	// EndsWithModel is for a single network. The report's text then ends with its figures, beside those of each hospital alone, and
 	// with what the sums reveal. It leaves the call to the command's first lines.
 	EndsWithModel bool
+	// Reseeded is the command that trains that network from other initial weights, or "" if it has only one optimum.
+	Reseeded string
 	// IsBrief leaves out the names of the tables and their drafted dictionary.
 	IsBrief bool
 

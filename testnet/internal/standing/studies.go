@@ -9,10 +9,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/internal/model/outofrange"
 	"consilium/node/proposal"
 	"consilium/node/results"
 	"consilium/node/service"
@@ -186,7 +188,13 @@ func (r *Resident) Approve(ctx context.Context, hash string) error {
 		shown, err := r.Client().Show(ctx, hash[:min(16, len(hash))], "")
 		if err == nil && shown.Mine == "" {
 			folder := r.federation.opener.folderOf(r.Name, shown.Provenance.ReadsAt)
-			_, err = r.Client().Answer(ctx, shown.Hash, service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash, Folder: folder})
+			reply := service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash, Folder: folder}
+			for _, c := range shown.Consents {
+				if strings.HasPrefix(c.Code, outofrange.MergedConsent) { // a rehearsal only warns of these
+					reply.Accept = append(reply.Accept, c.Code)
+				}
+			}
+			_, err = r.Client().Answer(ctx, shown.Hash, reply)
 		}
 		if err == nil {
 			return nil

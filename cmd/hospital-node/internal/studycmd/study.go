@@ -15,6 +15,7 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
+	"consilium/internal/model/outofrange"
 	"consilium/internal/node/catalogue"
 	"consilium/node"
 	"consilium/node/proposal"
@@ -30,6 +31,7 @@ type Flags struct {
 	since   string
 	files   string
 	folder  string
+	merged  []string
 	Reveals []string
 	Again   bool
 	Draft   bool
@@ -45,6 +47,9 @@ func (f *Flags) DefineReveals(c *cobra.Command) {
 func (f *Flags) Accepts() (codes []string) {
 	for _, hospital := range f.Reveals {
 		codes = append(codes, service.Reveals(hospital))
+	}
+	for _, input := range f.merged {
+		codes = append(codes, outofrange.MergedConsent+input)
 	}
 	return codes
 }
@@ -92,6 +97,9 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 		case "approve":
 			f.DefineReveals(c)
 			f.DefineFolder(c)
+			c.Flags().StringArrayVar(&f.merged, "merged", nil,
+				"consent to a model that merges stages of the named input, although this hospital's table contradicts that; repeatable")
+			_ = c.Flags().SetAnnotation("merged", cli.TypedOnlyAnnotation, []string{}) // it exists
 		case "watch":
 			c.Flags().DurationVar(&f.timeout, "timeout", 0,
 				"stop watching after this time, such as 20s, with exit code 3; the study continues")

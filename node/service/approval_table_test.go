@@ -1,0 +1,117 @@
+package service
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"consilium/internal/model/outofrange"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/proposal"
+	"consilium/node/tables"
+)
+
+const stagedDictionary = `[variable]
+stage = { levels = ["I", "II", "IV"] }
+referred = { levels = ["no", "yes"] }
+died = { levels = ["no", "yes"] }
+`
+
+// proposeOnStages lets the first of three hospitals propose a question. Only the last one's table refers patients of any stage, and it
+// writes a survival as survived.
+func proposeOnStages(t *testing.T, question, survived string) *federation {
+	f := newFederation(t, 3)
+	for i, home := range f.Homes {
+		rows := "stage,referred,died\n"
+		for row := range 300 {
+			stage, referred, died := []string{"I", "II", "IV"}[row%3], "no", "no"
+			if i < 2 && stage == "IV" || i == 2 && row%5 == 0 {
+				referred = "yes"
+			}
+			if row%7 < 3 {
+				died = "yes"
+			} else if i == 2 {
+				died = survived
+			}
+			rows += fmt.Sprintf("%s,%s,%s\n", stage, referred, died)
+		}
+
+		file := filepath.Join(t.TempDir(), "table.csv")
+		require.NoError(t, os.WriteFile(file, []byte(rows), 0o600))
+		_, err := tables.Add(t.Context(), home, file)
+		require.NoError(t, err)
+	}
+
+	text := fmt.Sprintf("name = 'pilot'\ndictionary = 'd.toml'\n[analysis]\nQ = %q\n", question)
+	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(stagedDictionary)}
+	_, err := f.services[0].Propose(t.Context(), Wanted{Files: files})
+	require.NoError(t, err)
+	return f
+}
+
+func TestMergedStagesNeedTheConsentOfAContradictingPartner(t *testing.T) {
+	long.SkipIfShort(t)
+
+	synctest.Test(t, func(t *testing.T) {
+		f := proposeOnStages(t, `nnet(died ~ ., rounds = 2, missing = "typical", simplify = TRUE, tolerant = TRUE, `+
+			`ordered = list(stage = c("I", "II", "IV")), merged = list(stage = c("I", "IV")), merged_by = list(stage = c("referred")))`, "no")
+
+		for i, needsConsent := range map[int]bool{1: false, 2: true} {
+			f.wait(i, "pilot", proposal.Asked)
+			client := NewClient(f.Homes[i])
+			shown, err := client.Show(t.Context(), "pilot", "")
+			require.NoError(t, err)
+			if (len(shown.Consents) == 1) != needsConsent || len(shown.Outside().Consents) > 0 {
+				t.Errorf("hospital %d is asked for %+v, and an outsider reads %+v", i+1, shown.Consents, shown.Outside().Consents)
+			}
+			if !needsConsent {
+				continue
+			}
+
+			_, err = client.Answer(t.Context(), "pilot", Reply{Approve: true, Accept: []string{"merged:referred"}})
+			if _, isRefused := errors.AsType[*ConsentError](err); !isRefused || !strings.Contains(err.Error(), "--without referred") ||
+				!strings.Contains(err.Error(), "study approve pilot --merged stage") {
+				t.Errorf("got %v, want a refusal with both ways on", err)
+			}
+		}
+
+		for _, i := range []int{1, 2} {
+			_, err := NewClient(f.Homes[i]).Answer(t.Context(), "pilot", Reply{Approve: true, Accept: []string{"merged:stage"}})
+			require.NoError(t, err)
+		}
+		f.wait(2, "pilot", proposal.Finished)
+	})
+}
+
+func TestAQuestionWarnsOfAnOutcomeOfYesOrNothing(t *testing.T) {
+	long.SkipIfShort(t)
+
+	synctest.Test(t, func(t *testing.T) {
+		const line = `recode.died = { "" = "no" }`
+		f := proposeOnStages(t, "glm(died ~ referred, binomial)", "")
+		for _, i := range []int{1, 2} {
+			f.wait(i, "pilot", proposal.Asked)
+			shown, err := f.services[i].Show(t.Context(), "pilot", "")
+			require.NoError(t, err)
+			if got := strings.Count(shown.Text, line); got != i-1 {
+				t.Errorf("hospital %d reads the line %d times in:\n%s", i+1, got, shown.Text)
+			}
+			_, err = f.services[i].Answer(t.Context(), "pilot", Reply{Approve: true})
+			require.NoError(t, err)
+		}
+
+		f.wait(2, "pilot", proposal.Finished)
+		files, _ := filepath.Glob(filepath.Join(f.Homes[2], "studies", "*", outofrange.File))
+		if len(files) != 1 {
+			t.Fatalf("the remarks for the results are in %v", files)
+		}
+		if saved, _ := outofrange.Read(filepath.Dir(files[0])); !strings.Contains(strings.Join(saved, " "), line) {
+			t.Errorf("the results get %q, want %s", saved, line)
+		}
+	})
+}
