@@ -103,21 +103,28 @@ func NameStart(files map[string][]byte, ref blob.Ref) { files[startOfStudy] = en
 // selectionRule returns how the training of the study's program chooses its model.
 func (s *Study) selectionRule() (curve.Rule, error) {
 	best := s.Best
+	patience := s.Patience
 	metrics := s.external.bundle.Metrics
 	loop := s.external.bundle.Loop
+	if loop != nil && !s.External.Validate && (best != "last" || slices.Contains(metrics, best)) {
+		best = cmp.Or(best, loop.Best)
+		patience = cmp.Or(patience, loop.Patience)
+	}
+
 	switch {
-	case best == "" && s.Privacy != nil && s.Patience == 0: // a noisy loss would choose by chance
-	case best == "" && loop != nil && loop.Epochs > 0 && s.Patience == 0: // a script ends with its last model
+	case best == "" && s.Privacy != nil && patience == 0: // a noisy loss would choose by chance
+	case best == "" && loop != nil && loop.Epochs > 0 && patience == 0: // a script ends with its last model
 	case best == "" && s.external.bundle.Fit() && !s.External.Validate && slices.Contains(metrics, "loss"):
 		best = "loss"
 	case best == "last" && !slices.Contains(metrics, best): // unless a metric has that name, it means no selection
 		best = ""
 	}
 
-	rule, err := curve.ParseRule(best, s.Patience, metrics)
+	rule, err := curve.ParseRule(best, patience, metrics)
 	if err != nil {
 		return rule, fmt.Errorf("line %d: %w", max(1, cmp.Or(s.lineOf("best"), s.lineOf("patience"))), err)
 	}
+	rule.InEpochs = patience != s.Patience
 	rule.Fullest = rule.Metric != "" && s.Selection == SelectionFullest
 	rule.ForAll = rule.Patience > 0 && s.Stopping == stoppingAll
 	return rule, nil

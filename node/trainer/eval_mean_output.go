@@ -56,7 +56,7 @@ func (p *Plan) outputRequest(s state) *outputRequest {
 	}
 
 	m := s.meanOutputs()
-	mayBeLast := !p.trains(s) || p.Rule.Patience > 0 && p.search(s).Since+1 >= p.Rule.Patience
+	mayBeLast := !p.trains(s) || p.Rule.Patience > 0 && p.search(s).Since+1 >= p.rule(s).Patience
 	if mayBeLast && m.Best != nil && (m.Judged == nil || m.Judged.Round != m.Best.Round) {
 		return &outputRequest{m.Best.Values}
 	}

@@ -28,13 +28,14 @@ func (t *Trainer) Conclude(final []byte) error {
 	ctx, cancel := context.WithTimeoutCause(t.ctx, t.cfg.Limit, errRoundTimeout)
 	defer cancel()
 
-	if err = t.runToEnd(ctx, course); err != nil && t.ctx.Err() == nil {
+	s, _ := t.decodeState(final) // Course has decoded it
+	if err = t.runToEnd(ctx, course, t.historyOf(s, course)); err != nil && t.ctx.Err() == nil {
 		t.remark(curve.TopicLastRun, fmt.Sprintf("The script's last run failed: %v. The study's model is not affected.", err))
 	}
 	return err
 }
 
-func (t *Trainer) runToEnd(ctx context.Context, course *Course) error {
+func (t *Trainer) runToEnd(ctx context.Context, course *Course, h *history) error {
 	// In a new folder the script writes all its files again, also those that it would skip if they existed.
 	cfg := t.cfg
 	cfg.isTrial = true
@@ -48,7 +49,7 @@ func (t *Trainer) runToEnd(ctx context.Context, course *Course) error {
 	t.compareSplit(model)
 
 	return p.killOnCancel(ctx, func() error {
-		round := roundHeader{Type: "round", Round: course.Chosen + 1, Result: true}
+		round := roundHeader{Type: "round", Round: course.Chosen + 1, Result: true, History: h}
 		round.Seed, round.Entropy = t.secrets.roundSeeds(round.Round)
 		if err := t.send(p, round, course.Best); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/model/curve"
 	"consilium/internal/model/loop"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -242,5 +243,38 @@ func TestAScriptMustHaveThePackedLoop(t *testing.T) {
 
 	for _, other := range []loop.Loop{sgdLoop(4, 30, 1, 0.5), sgdLoop(3, 31, 1, 0.5), sgdLoop(3, 30, 1), sgdLoop(3, 30)} {
 		wantError(t, p.compareLoop(&other), "packed")
+	}
+}
+
+func TestAScriptsPatienceAndHistoryCountEpochs(t *testing.T) {
+	// An epoch has four rounds, and the loss is least after the second.
+	hospitals := scriptedHospitals{loss: func(round int) float64 { return math.Abs(float64(round) - 8) }}
+	l := sgdLoop(9, 25, 1)
+	l.Patience = 3
+
+	for _, every := range []int{0, 1, 2} {
+		rule := curve.Rule{Metric: "loss", Least: true, Patience: 3, ForAll: true, InEpochs: true}
+		p, final := hospitals.train(t, Plan{Bundle: scriptBundle(t, l, "loss"), Rule: rule, Settings: Settings{EvaluateEvery: every}})
+		s, _ := p.decodeState(final)
+		course, _ := p.Course(final)
+
+		got, err := json.Marshal(p.historyOf(s, course))
+		const want = `{"epochs":5,"kept":2,"metrics":{"1":{"loss":4},"2":{"loss":0},"3":{"loss":4},"4":{"loss":8},"5":{"loss":12}}}`
+		if string(got) != want || course.Round() != 20 {
+			t.Errorf("evaluate_every = %d: %s after %d rounds, %v; want %s after 20", every, got, course.Round(), err, want)
+		}
+	}
+}
+
+func TestAScriptsBestMustBeAMetric(t *testing.T) {
+	text := string(scriptBundle(t, sgdLoop(3, 30, 1), "dice", "accuracy").Encode())
+	for keys, want := range map[string]string{
+		`best = "auc"`:                "dice, accuracy",
+		"patience = 2":                "dice, accuracy",
+		"patience = -2":               "patience must be",
+		"best = 'last'\npatience = 2": "leave out one",
+	} {
+		_, err := ParseBundle([]byte(strings.Replace(text, "epochs = 3", keys, 1)))
+		wantError(t, err, want)
 	}
 }

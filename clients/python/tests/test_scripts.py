@@ -22,7 +22,7 @@ def script(text, rounds=(), **start):
     with tempfile.TemporaryDirectory() as folder:
         file = pathlib.Path(folder, "train.py")
         file.write_text(text)
-        frames, _ = run(lambda: exec(compile(text, str(file), "exec"), names), rounds, takes_loop=True, **start)
+        frames, _ = run(lambda: exec(compile(text, str(file), "exec"), names), rounds, **dict(takes_loop=True, takes_best=True) | start)
     return frames, names
 
 
@@ -59,6 +59,23 @@ class Reading(unittest.TestCase):
         self.assertEqual((names["model"].training, names["model"][0].weight.requires_grad), (False, True))
         with self.assertRaisesRegex(SystemExit, "one hospital's patients"):
             names["optimizer"].step()
+
+    def test_the_best_epoch_is_asked_for_and_the_history_returned(self):
+        sent = dict(epochs=3, kept=1, metrics={"1": dict(loss=0.5, auc=0.9), "3": dict(loss=0.25)})
+        (packed,), names = script('history = consilium.fit(model, DATA, criterion, test=DATA, best="auc", patience=2)',
+                                  [{"result": True, "history": sent}])
+        history = names["history"]
+        self.assertEqual((packed["loop"]["best"], packed["loop"]["patience"], history.best_epoch), ("auc", 2, 1))
+        np.testing.assert_equal(dict(history), dict(loss=[0.5, np.nan, 0.25], accuracy=[np.nan] * 3, auc=[0.9, np.nan, np.nan]))
+        with self.assertRaisesRegex(KeyError, "loss, accuracy, auc"):
+            history["val_loss"]
+
+    def test_a_best_epoch_that_cannot_be_found_is_refused(self):
+        for arguments, start, want in [('best="auc"', {}, "test=val_loader, which gives loss, accuracy, auc"),
+                                       ("test=loader, patience=0", {}, "at least 1"), ("test=loader, best=True", {}, "name of a metric"),
+                                       ("test=loader, patience=2", dict(takes_best=False), "0.16.0")]:
+            with self.assertRaisesRegex(SystemExit, want):
+                script(f"consilium.fit(model, loader, criterion, {arguments})", **start)
 
     def test_tensors_are_a_full_batch_and_nothing_is_held_out(self):
         (packed, update), names = script("consilium.fit(model, (X, Y), criterion, epochs=2)", [{}])

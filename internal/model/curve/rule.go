@@ -15,6 +15,7 @@ type Rule struct {
 	Patience int    `json:"patience,omitempty"` // evaluations without an improvement that end the training; 0: no early stopping
 	Fullest  bool   `json:"fullest,omitempty"`  // the model of the fullest set is kept, too: see [Fullest]
 	ForAll   bool   `json:"-"`                  // patience must run out at every hospital: see patience.go
+	InEpochs bool   `json:"-"`                  // Patience is a script's, and has yet to be converted to evaluations
 }
 
 // errorName matches the metrics of which less is better, also by their usual abbreviations, as in val_rmse.

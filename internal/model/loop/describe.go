@@ -18,7 +18,7 @@ var torchNames = map[string]string{
 	optimiser.Adadelta: "Adadelta",
 }
 
-// Describe says, in one or two lines for the script's author, what was read.
+// Describe says, in up to three lines for the script's author, what was read.
 func (l *Loop) Describe() string {
 	length := "no epochs (--rounds applies)"
 	if l.Epochs > 0 {
@@ -33,7 +33,7 @@ func (l *Loop) Describe() string {
 	if l.Groups != nil {
 		text += "\n" + l.describeRates() + "."
 	}
-	return text
+	return text + l.describeBest()
 }
 
 func (l *Loop) describeBatches() string {

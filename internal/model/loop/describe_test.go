@@ -1,6 +1,9 @@
 package loop
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestTheAuthorReadsTheRatesByEpoch(t *testing.T) {
 	const first = "Read from the script: 8 epochs; batches of 16 over all hospitals; SGD, momentum 0.9, weight decay 0.01.\nLearning rate: "
@@ -12,6 +15,19 @@ func TestTheAuthorReadsTheRatesByEpoch(t *testing.T) {
 		l := Loop{Epochs: 8, Batch: 16, Optimiser: "momentum", Momentum: 0.9, Groups: []Group{{Rates: rates, L2: 0.01}}}
 		if got := l.Describe(); got != first+want {
 			t.Errorf("got %q, want %q", got, first+want)
+		}
+	}
+}
+
+func TestTheAuthorReadsWhichEpochIsKept(t *testing.T) {
+	for want, l := range map[string]Loop{
+		"largest joint test dice.":    {Best: "dice"},
+		"least joint test hausdorff.": {Best: "least hausdorff"},
+		"least joint test loss. The training stops after 5 epochs without a better one.": {Patience: 5},
+		"--rate apply).": {Best: "last"},
+	} {
+		if got := l.Describe(); !strings.HasSuffix(got, want) {
+			t.Errorf("got %q, want it to end in %q", got, want)
 		}
 	}
 }

@@ -21,6 +21,10 @@ type Loop struct {
 	DropLast  bool `toml:"drop_last,omitempty" json:"drop_last"`   // an incomplete batch does not count towards an epoch
 	NoTest    bool `toml:"no_test,omitempty" json:"no_test"`       // the script has passed no test examples
 
+	// Best and Patience are the defaults of the study's keys of these names. Patience counts epochs.
+	Best     string `toml:"best,omitempty" json:"best"`
+	Patience int    `toml:"patience,omitzero" json:"patience"`
+
 	// Classes is a digest of the numbers that a Dataset such as ImageFolder has given its classes, on which all hospitals must agree.
 	Classes string `toml:"classes,omitempty" json:"classes"`
 
@@ -154,5 +158,5 @@ func (l *Loop) HasStepsOf(found *Loop) bool {
 
 	hasSamePlateau := l.Plateau == found.Plateau || l.Plateau != nil && found.Plateau != nil && *l.Plateau == *found.Plateau
 	return l.Epochs == found.Epochs && l.MaxGradNorm == found.MaxGradNorm && l.Config() == found.Config() && hasSamePlateau &&
-		slices.EqualFunc(l.Groups, found.Groups, isSame)
+		l.Best == found.Best && l.Patience == found.Patience && slices.EqualFunc(l.Groups, found.Groups, isSame)
 }

@@ -117,12 +117,21 @@ func Next(s *study.Study, f Federation) []byte {
 	}
 
 	switch {
-	case !f.Without.Stopping && s.Stopping == "" && (s.Patience > 0 || s.Kind() == study.Questions && s.Questions().SelectsModel()):
+	case !f.Without.Stopping && s.Stopping == "" && mayStopEarly(s, f.Thresholds):
 		return defaults.WithStoppingForAll(s.Text())
 	case defaultsToCarry(s, f):
 		return defaults.WithCarry(s.Text())
 	}
 	return nil
+}
+
+// mayStopEarly reports whether a study has a patience: its own, its script's or its network's.
+func mayStopEarly(s *study.Study, t protocol.Thresholds) bool {
+	if s.Patience == 0 && s.Kind() == study.Program {
+		plan, err := s.ExternalPlan(t)
+		return err == nil && plan.Rule.Patience > 0
+	}
+	return s.Patience > 0 || s.Kind() == study.Questions && s.Questions().SelectsModel()
 }
 
 // Context is [Complete] for questions that are asked without a study. Each question takes only the defaults that apply to it. Carry

@@ -20,7 +20,6 @@ _INSTEAD_OF = {
     **dict.fromkeys(("batch_size", "batch"), "pass a DataLoader, or give hospital-node the flag --batch"),
     "rounds": "pass epochs=, or give hospital-node the flag --rounds",
     "weight_decay": "pass optimizer=, or give hospital-node the flag --decay",
-    "patience": "write patience into the study file",
 }
 
 Data = Union[torch.utils.data.DataLoader, torch.utils.data.Dataset, Sequence[Any]]
@@ -55,6 +54,8 @@ class Arguments:
     scheduler: Any
     epochs: Any
     max_grad_norm: Any
+    best: Any
+    patience: Any
     refused: Mapping[str, Any]
 
     @property
@@ -62,7 +63,11 @@ class Arguments:
         """Whether the call has any of a script's own objects. No release before 0.15.0 accepted one."""
         has_loader = any(isinstance(data, torch.utils.data.DataLoader) for data in (self.data, self.test))
         has_setting = any(value is not None for value in (self.optimizer, self.scheduler, self.epochs, self.max_grad_norm))
-        return has_loader or has_setting or loaders.is_full_batch(self.data)
+        return has_loader or has_setting or self.selects_model or loaders.is_full_batch(self.data)
+
+    @property
+    def selects_model(self) -> bool:
+        return self.best is not None or self.patience is not None
 
     def check(self) -> None:
         """Raises a TypeError for a call that no node could train."""
@@ -96,3 +101,5 @@ class Arguments:
             raise SystemExit("missing needs hospital-node 0.9.0 or later: upgrade the node")
         if self.replaces_loop and not study.takes_loop:
             raise SystemExit("a DataLoader, optimizer, scheduler and epochs need hospital-node 0.15.0 or later: upgrade the node")
+        if self.selects_model and not study.takes_best:
+            raise SystemExit("best and patience need hospital-node 0.16.0 or later: upgrade the node, or write them into the study file")

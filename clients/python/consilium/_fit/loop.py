@@ -1,5 +1,6 @@
 """What consilium.fit takes over from a script's training loop. The node records it as the table [loop] of program.toml."""
 import math, numbers
+from collections.abc import Sequence
 from typing import Any, NoReturn
 
 import torch
@@ -33,12 +34,16 @@ class Loop:
     def _check(self) -> None:
         arguments = self._arguments
         epochs, norm = arguments.epochs, arguments.max_grad_norm
-        if epochs is not None and not (isinstance(epochs, numbers.Integral) and int(epochs) >= 1):
-            raise CannotHonour(f"epochs={epochs!r}", "pass a whole number of at least 1")
+        for name, count in ("epochs", epochs), ("patience", arguments.patience):
+            if count is not None and not (isinstance(count, numbers.Integral) and int(count) >= 1):
+                raise CannotHonour(f"{name}={count!r}", "pass a whole number of at least 1")
+        if arguments.best is not None and not (isinstance(arguments.best, str) and arguments.best):
+            raise CannotHonour(f"best={arguments.best!r}", 'pass the name of a metric, such as best="loss"')
         if norm is not None and not (isinstance(norm, numbers.Real) and 0 < float(norm) < math.inf):
             raise CannotHonour(f"max_grad_norm={norm!r}", "pass a positive number, or None")
         if arguments.own:
-            raise CannotHonour("own= beside a script's loader, optimiser or epochs", "pass a Dataset, and set --rate and --rounds")
+            raise CannotHonour("own= beside a script's loader, optimiser, epochs, best or patience",
+                               "pass a Dataset, and set the rest by flags or in the study file")
         if arguments.inputs is not None and arguments.test is not None:
             raise CannotHonour("test= beside inputs and outcome", "leave it out, since the node chooses the test patients")
 
@@ -48,6 +53,11 @@ class Loop:
                 raise CannotHonour("rates= beside an optimiser", 'give the optimiser groups, as in [{"params": …, "lr": 1e-5}, …]')
         if self.scheduler is not None:
             loop_schedule.check(self.scheduler, self.optimizer, arguments.epochs, self._count_batches(), self._has_test())
+
+    def check_selection(self, metrics: Sequence[str]) -> None:
+        """Refuses best and patience without test examples. The node checks the name, against all metrics that it computes."""
+        if self._arguments.selects_model and self._arguments.best != "last" and not self._has_test():
+            raise CannotHonour("best= or patience= without test examples", f"pass test=val_loader, which gives {', '.join(metrics)}")
 
     def _has_test(self) -> bool:
         return self._arguments.test is not None or self._arguments.inputs is not None
@@ -85,6 +95,8 @@ class Loop:
             no_test=not self._has_test(),
             classes=loaders.digest_classes(self.data.dataset, self.test.dataset),
             max_grad_norm=float(self._arguments.max_grad_norm or 0))
+        if self._arguments.selects_model:
+            loop |= dict(best=self._arguments.best or "", patience=int(self._arguments.patience or 0))
         if self.optimizer is None:
             return loop
 

@@ -15,6 +15,7 @@ from . import devices
 from .arguments import OLD_NODE
 from .constant import Constant
 from .fingerprints import answer_fingerprints
+from .history import History
 from .learner import NAN_LOSS, Evaluation, Learner
 from .setup import Setup
 
@@ -22,7 +23,7 @@ from .setup import Setup
 MIN_SHARE = 10  # examples of one hospital in a batch
 
 
-def serve(setup: Setup, description: dict[str, Any]) -> None:
+def serve(setup: Setup, description: dict[str, Any]) -> History:
     """Answers the node's tasks. It returns only if the node sends the study's result; otherwise the process ends here."""
     model, learner = setup.model, setup.learner
     with devices.autocast(setup.device.type, None):  # the learner enters it for forward passes only
@@ -33,7 +34,7 @@ def serve(setup: Setup, description: dict[str, Any]) -> None:
                 _follow_progress(setup, task)
 
             if task.is_result:
-                return
+                break
             if task.fingerprints:
                 with devices.for_checks(model):
                     answer_fingerprints(learner, task)
@@ -43,6 +44,7 @@ def serve(setup: Setup, description: dict[str, Any]) -> None:
                 _predict(setup, task)
             else:
                 _answer(learner, setup.constant, task, joint)
+    return History.of(task.history, description["metrics"])
 
 
 def _follow_progress(setup: Setup, task: Task) -> None:

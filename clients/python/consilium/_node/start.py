@@ -59,6 +59,7 @@ class Start:
     trains_alone: bool = False
     indicates_missing: bool = False
     takes_loop: bool = False
+    takes_best: bool = False
 
     @classmethod
     def of(cls, frame: Mapping[str, Any]) -> "Start":

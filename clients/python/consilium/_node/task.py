@@ -51,6 +51,7 @@ class Task:
         self.number, self.train, self.evaluate = head["round"], head["train"], head["evaluate"]
         self.predict = head.get("predict", False)  # for each row of the table: answer with predictions
         self.is_result = head.get("result", False)  # the study has ended with this model, and consilium.fit returns
+        self.history = head.get("history")  # with the result: the joint metrics by epoch
         self.fingerprints = head.get("fingerprints", 0)  # of at most so many examples, for the checks of consilium.fit
         self.test_fingerprints = head.get("test_fingerprints", False)  # of the test examples, too
         self.joint = head["joint"]  # the latest joint metrics
