@@ -94,8 +94,8 @@ func TestAScriptsStepsAreThoseOfTorch(t *testing.T) {
 		Want []float64
 	}
 	require.NoError(t, json.Unmarshal(printed, &recipes))
-	if len(recipes) != 54 {
-		t.Fatalf("%d recipes, want 54", len(recipes))
+	if len(recipes) != 66 {
+		t.Fatalf("%d recipes, want 66", len(recipes))
 	}
 
 	// Each hospital pulls towards its own number. Weighted by the examples, their mean is 3.

@@ -128,7 +128,7 @@ class Reading(unittest.TestCase):
     def test_what_cannot_be_honoured_is_refused_by_name(self):
         for name, text in {
             "Adagrad": "optimizer = optim.Adagrad(model.parameters())",
-            "amsgrad=True": "optimizer = optim.Adam(model.parameters(), amsgrad=True)",
+            "maximize=True": "optimizer = optim.Adam(model.parameters(), maximize=True)",
             "centered=True": "optimizer = optim.RMSprop(model.parameters(), centered=True)",
             "dampening=0.1": "optimizer = optim.SGD(model.parameters(), 1, 0.9, 0.1)",
             "differ in betas": "optimizer = optim.Adam([dict(params=model[0].parameters(), betas=(0.5, 0.9)), dict(params=model[1].bias)])",

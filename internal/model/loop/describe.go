@@ -14,6 +14,7 @@ var torchNames = map[string]string{
 	optimiser.Momentum: "SGD",
 	optimiser.Nesterov: "Nesterov's SGD",
 	optimiser.Adam:     "Adam",
+	optimiser.AMSGrad:  "Adam",
 	optimiser.RMSprop:  "RMSprop",
 	optimiser.Adadelta: "Adadelta",
 }
@@ -55,7 +56,9 @@ func (l *Loop) describeOptimiser() string {
 	if slices.ContainsFunc(l.Groups, func(g Group) bool { return g.Decay != 0 }) {
 		text = "AdamW"
 	}
-	if l.Momentum != 0 && l.Optimiser != optimiser.Adam {
+	if l.Optimiser == optimiser.AMSGrad {
+		text += " with amsgrad"
+	} else if l.Momentum != 0 && l.Optimiser != optimiser.Adam {
 		text += fmt.Sprintf(", momentum %g", l.Momentum)
 	}
 	if l.HasDecay() {

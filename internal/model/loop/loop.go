@@ -68,7 +68,7 @@ func (l *Loop) Check(weights []string) error {
 		return fmt.Errorf("the optimiser %.40q is unknown to this release: upgrade the node", l.Optimiser)
 	case !isFraction(l.Momentum) || !isFraction(l.Beta2):
 		return fmt.Errorf("momentum, betas, alpha and rho must be at least 0 and below 1, got %v and %v", l.Momentum, l.Beta2)
-	case l.Config().Moments == 2 && !(l.Epsilon >= 1e-12 && l.Epsilon <= 1):
+	case l.Config().Moments >= 2 && !(l.Epsilon >= 1e-12 && l.Epsilon <= 1):
 		return fmt.Errorf("the optimiser's eps must be from 1e-12 to 1, got %v", l.Epsilon)
 	}
 	return errors.Join(l.checkGroups(weights), l.Plateau.check())

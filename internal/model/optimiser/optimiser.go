@@ -21,6 +21,7 @@ const (
 	Nesterov = "nesterov" // in the form of Sutskever et al. (2013)
 	RMSprop  = "rmsprop"  // Tieleman and Hinton (2012), with optional momentum
 	Adadelta = "adadelta" // Zeiler (2012)
+	AMSGrad  = "amsgrad"  // Reddi et al. (2018): Adam, with the largest mean square so far
 )
 
 // Method is an update rule.
@@ -40,6 +41,7 @@ var scriptMethods = []Method{
 	{Name: Nesterov, Moments: 1},
 	{Name: RMSprop, Moments: 2},
 	{Name: Adadelta, Moments: 2},
+	{Name: AMSGrad, Moments: 3},
 }
 
 // Find returns the method with that name or alias, among those that a study may name.
@@ -89,7 +91,7 @@ type Step struct {
 func (c Config) Step(n int) Step {
 	s := Step{c.Name, c.Moments, c.Rate, c.Epsilon, c.Beta1, complement(c.Beta1), c.Beta2, complement(c.Beta2)}
 
-	if c.Name == Adam && c.Unbiased { // folded into the rate and ε, as at the end of section 2 of Kingma and Ba
+	if (c.Name == Adam || c.Name == AMSGrad) && c.Unbiased { // folded into the rate and ε, as at the end of section 2 of Kingma and Ba
 		root := math.Sqrt(1 - Power(c.Beta2, n))
 		s.rate = float64(s.rate*root) / (1 - Power(c.Beta1, n))
 		s.epsilon = float64(s.epsilon * root)
@@ -112,7 +114,7 @@ func complement(beta float64) float64 {
 }
 
 // Move returns what is added to one weight, and that weight's next moments m and v. The direction is the negative gradient, or the
-// hospitals' mean change of the weight. Moments that the method does not keep are ignored.
+// hospitals' mean change of the weight. Moments that the method does not keep are ignored. AMSGrad has a third, and needs MoveAll.
 func (s *Step) Move(direction, m, v float64) (delta, nextM, nextV float64) {
 	switch s.method {
 	case Adam:
@@ -149,14 +151,18 @@ func (s *Step) adam(direction, m, v float64) (delta, nextM, nextV float64) {
 // Stored holds weights and their moments, each as little-endian float32. Moments that the method does not keep are nil.
 type Stored struct {
 	Weights []byte
-	Moments [2][]byte
+	Moments [3][]byte
 }
 
 // MoveAll is Move for many weights, each of which is first multiplied by retain, the share that weight decay leaves of it. It reads and
 // writes every value once, and to may be the same as from.
 func (s Step) MoveAll(to, from Stored, directions []float64, retain float64) {
-	if s.method == Adam {
+	switch s.method {
+	case Adam:
 		s.moveAllAdam(to, from, directions, retain)
+		return
+	case AMSGrad:
+		s.moveAllAMSGrad(to, from, directions, retain)
 		return
 	}
 
@@ -191,6 +197,19 @@ func (s Step) moveAllAdam(to, from Stored, directions []float64, retain float64)
 		store(nextM, i, first)
 		store(nextV, i, second)
 		store(nextW, i, float64(load(w, i)*retain)+delta)
+	}
+}
+
+func (s Step) moveAllAMSGrad(to, from Stored, directions []float64, retain float64) {
+	for i, direction := range directions {
+		m := float64(s.beta1*load(from.Moments[0], i)) + float64(s.gain1*direction)
+		v := s.meanSquare(load(from.Moments[1], i), direction)
+		largest := max(v, load(from.Moments[2], i))
+
+		store(to.Moments[0], i, m)
+		store(to.Moments[1], i, v)
+		store(to.Moments[2], i, largest)
+		store(to.Weights, i, float64(load(from.Weights, i)*retain)+float64(s.rate*m)/(math.Sqrt(largest)+s.epsilon))
 	}
 }
 

@@ -16,6 +16,8 @@ OPTIMISERS: dict[str, Any] = {
     "adam": lambda groups: optim.Adam(groups, 0.05, (0.8, 0.95), 1e-3, weight_decay=0.1),
     "adam without momentum": lambda groups: optim.Adam(groups, 0.05, (0.0, 0.9)),
     "adamw": lambda groups: optim.AdamW(groups, 0.05, weight_decay=0.3),
+    "amsgrad": lambda groups: optim.Adam(groups, 0.2, (0.8, 0.5), weight_decay=0.1, amsgrad=True),
+    "adamw with amsgrad": lambda groups: optim.AdamW(groups, 0.2, (0.8, 0.5), weight_decay=0.3, amsgrad=True),
     "rmsprop": lambda groups: optim.RMSprop(groups, 0.02, weight_decay=0.1),
     "rmsprop with momentum": lambda groups: optim.RMSprop(groups, 0.02, 0.9, 1e-2, momentum=0.5),
     "adadelta": lambda groups: optim.Adadelta(groups, 1.0, 0.8, 1e-3, weight_decay=0.1),

@@ -8,8 +8,8 @@ from .._node.refusal import CannotHonour
 # The settings that the nodes honour, and that all groups must share.
 _SHARED: dict[type, tuple[str, ...]] = {
     optim.SGD: ("momentum", "nesterov"),
-    optim.Adam: ("betas", "eps"),
-    optim.AdamW: ("betas", "eps"),
+    optim.Adam: ("betas", "eps", "amsgrad"),
+    optim.AdamW: ("betas", "eps", "amsgrad"),
     optim.RMSprop: ("momentum", "alpha", "eps"),
     optim.Adadelta: ("rho", "eps"),
 }
@@ -71,4 +71,4 @@ def _method(kind: type, group: dict[str, Any]) -> tuple[str, dict[str, Any]]:
         return "rmsprop", dict(momentum=group["momentum"], beta2=group["alpha"], epsilon=group["eps"])
     if kind is optim.Adadelta:
         return "adadelta", dict(beta2=group["rho"], epsilon=group["eps"])
-    return "adam", dict(momentum=group["betas"][0], beta2=group["betas"][1], epsilon=group["eps"])
+    return "amsgrad" if group["amsgrad"] else "adam", dict(momentum=group["betas"][0], beta2=group["betas"][1], epsilon=group["eps"])
