@@ -19,6 +19,7 @@ type programOutput struct {
 	exists atomic.Bool
 
 	described sync.Once
+	leftOut   sync.Once
 	hasRun    atomic.Bool            // a script has had its last run
 	failure   atomic.Pointer[string] // of the first such run that has failed
 }
@@ -40,6 +41,7 @@ func (o *programOutput) Ran(failure string) {
 func (o *programOutput) show(hospital, text string) {
 	o.exists.Store(true)
 	if !o.app.Verbose {
+		o.showLeftOut(hospital, text)
 		return
 	}
 
@@ -48,6 +50,19 @@ func (o *programOutput) show(hospital, text string) {
 		lines = append(lines, fmt.Sprintf("%s | %s", hospital, words.Printable(strings.TrimRight(line, "\r\n"))))
 	}
 	o.app.Screen().Note(strings.Join(lines, "\n"))
+}
+
+// leftOutPrefix begins the line in which the Python library logs a Dataset's error.
+const leftOutPrefix = "consilium: an example is left out, because it cannot be read: "
+
+// showLeftOut prints the first error of a Dataset. A training goes on without such examples, although the cause may be the script's.
+func (o *programOutput) showLeftOut(hospital, text string) {
+	if _, rest, found := strings.Cut(text, leftOutPrefix); found {
+		cause, _, _ := strings.Cut(rest, "\n")
+		o.leftOut.Do(func() {
+			o.app.Warnf("%s left out an example, because its Dataset raised %s", hospital, words.Printable(cause))
+		})
+	}
 }
 
 // printWhereItIs says where a script's files are, and any output that the person has not seen.

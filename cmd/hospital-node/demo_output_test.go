@@ -27,3 +27,15 @@ func TestAProgramsOutputIsShownOnlyOnRequest(t *testing.T) {
 		}
 	}
 }
+
+func TestADemoShowsTheFirstErrorOfADataset(t *testing.T) {
+	var stderr strings.Builder
+	o := &programOutput{app: &cli.App{Stderr: &stderr}}
+	o.show("bern", "loading\n"+leftOutPrefix+"KeyError: 7 [line 3 of train.py: return known[i]]\nloaded\n")
+	o.show("chur", leftOutPrefix+"KeyError: 8\n")
+
+	const want = "Warning: bern left out an example, because its Dataset raised KeyError: 7 [line 3 of train.py: return known[i]]\n"
+	if stderr.String() != want {
+		t.Errorf("got %q, want %q", stderr.String(), want)
+	}
+}

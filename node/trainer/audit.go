@@ -55,9 +55,10 @@ func isUnchecked(fault string) bool { return strings.HasPrefix(fault, uncheckedP
 // auditHospitals returns the faults that show at any of the hospitals.
 func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config) []string {
 	found := make([][]string, len(hospitals))
+	scalers := make([]scalerInputs, len(hospitals))
 	var group sync.WaitGroup
 	for i, cfg := range hospitals {
-		group.Go(func() { found[i] = auditHospital(ctx, cfg, b, s, i == 0) })
+		group.Go(func() { found[i], scalers[i] = auditHospital(ctx, cfg, b, s, i == 0) })
 	}
 	group.Wait()
 
@@ -65,6 +66,10 @@ func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config)
 	faults := slices.Concat(found...)
 	if slices.ContainsFunc(faults, programcheck.MixesPatients) {
 		faults = slices.DeleteFunc(faults, isUnchecked)
+	}
+
+	if fault := findUnlikeColumns(scalers); fault != "" {
+		faults = slices.Insert(faults, 0, fault)
 	}
 	return faults
 }
@@ -130,29 +135,30 @@ func (b *Bundle) compareShapes(model *initialModel) error {
 const faultOfOwnClassWeights = "The class weights of the loss differ between the hospitals, " + differsFromPooled +
 	". Write them as fixed numbers, in place of counting each hospital's own examples." + programcheck.CodeMixesPatients
 
-// auditHospital returns the faults that show at one hospital, beyond those that Inspect has found at the first.
-func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst bool) (faults []string) {
+// auditHospital returns the faults that show at one hospital, beyond those that Inspect has found at the first, and what its
+// scalers were fitted to.
+func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst bool) (faults []string, scalers scalerInputs) {
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
 	again := *b
 	if !isFirst && Inspect(ctx, cfg.renamedForTrial(0), &again, s) == nil {
 		faults = again.certainFaults
 	}
 	if again.classWeights != b.classWeights && cfg.table == nil { // with a table, auditRows finds that and more
-		return append(faults, faultOfOwnClassWeights)
+		return append(faults, faultOfOwnClassWeights), again.scalerInputs
 	}
 	if !b.preparesRows {
-		return faults
+		return faults, again.scalerInputs
 	}
 
 	plan, err := trialPlan(b, s)
 	if err != nil { // the caller's own plan is refused for the same reason
-		return faults
+		return faults, again.scalerInputs
 	}
 	// Among several hospitals, one with hardly any patients stays out of the training anyway.
 	if fault := auditRows(ctx, plan, cfg); fault != "" && (isFirst || fault != uncheckedFewPatients) {
 		faults = append(faults, fault)
 	}
-	return faults
+	return faults, again.scalerInputs
 }
 
 // trialPlan returns a plan with the program's own settings, and otherwise the defaults.

@@ -14,11 +14,16 @@ from .._node.refusal import CannotHonour
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
 _WITHOUT_EFFECT = (*_DEFINITIONS, ast.Import, ast.ImportFrom, ast.Pass, ast.Return)
 _MAX_UNUSED = 3  # objects that are named
+_ENDLESS_WARM_UP = findings.note("the learning rate rises through all epochs, and never reaches the optimiser's. That warm-up seems to count "
+                                 "batches, but consilium.fit steps the scheduler once an epoch. Write its lengths in epochs.")
 
 
 def find_faults(model: torch.nn.Module, loop: Optional[Loop]) -> list[str]:
     """Notes for the author. A script that would call fit again is refused now, and not only after the training."""
     faults = list(_describe_unused(model, loop))[:_MAX_UNUSED]
+    if loop and loop.is_still_warming_up:
+        faults.append(_ENDLESS_WARM_UP)
+
     for file, statement, following in _statements_in_progress():
         if loop and isinstance(statement, (ast.For, ast.While)):
             raise CannotHonour(f"a call within the loop in line {statement.lineno} of {file}", ONE_MODEL)

@@ -1,5 +1,5 @@
 """Loads the examples of a Dataset in batches, and leaves out those that cannot be read."""
-import errno, hashlib, random, re, sys
+import errno, hashlib, os, random, re, sys, traceback
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any, NamedTuple, Optional
 
@@ -28,6 +28,7 @@ class Examples:
         # A Dataset of another length does not follow the table row by row, so it is unknown whose its examples are.
         self.patients = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
+        self.why_no_batch = ""  # the Dataset's error, if the latest call of load has returned None
         self._source, self._device, self.dtype = _Source(data, collate or default_collate), device, dtype
         self.hooks = hooks
         self.max_batch = max_batch  # that of the script's loader, whose examples may be too large or too unequal for more
@@ -48,6 +49,7 @@ class Examples:
         random numbers of the hooks do not depend on the examples."""
         batch = self._source[list(indices), seed]
         self._log_unreadable(batch.failures)
+        self.why_no_batch = "" if batch.indices else next(iter(batch.failures.values()), "")
         if self.hooks and hook_seed is not None:
             self._source.seed(hook_seed, -1)  # no example has this index
         return self._prepare(batch.data) if batch.indices else None
@@ -126,7 +128,7 @@ class _Source(torch.utils.data.Dataset):
                 items[index] = self.data[index]
             except Exception as error:
                 _raise_machine_fault(error)
-                failures[index] = _describe(error)
+                failures[index] = describe_error(error)
         readable = [index for index in indices if index in items]
         return Batch(readable, self._collate([items[index] for index in readable]) if items else None, failures)
 
@@ -162,9 +164,17 @@ def _raise_machine_fault(error: Optional[BaseException]) -> None:
         error = error.__cause__
 
 
-def _describe(error: BaseException) -> str:
-    """An exception with its root cause, which MONAI, for one, wraps several times."""
+def describe_error(error: BaseException) -> str:
+    """An exception with its root cause, which MONAI, for one, wraps several times, and the script's line that has led to it."""
     root = error
     while root.__cause__:
         root = root.__cause__
-    return f"{type(error).__name__}: {error}" + (f" ({type(root).__name__}: {root})" if root is not error else "")
+    text = f"{type(error).__name__}: {error}" + (f" ({type(root).__name__}: {root})" if root is not error else "")
+
+    frames = [frame for raised in (error, root) for frame in traceback.extract_tb(raised.__traceback__) if _is_scripts(frame.filename)]
+    return f"{text} [line {frames[-1].lineno} of {os.path.basename(frames[-1].filename)}: {frames[-1].line}]" if frames else text
+
+
+def _is_scripts(file: str) -> bool:
+    libraries = os.path.dirname(os.__file__), os.path.dirname(torchrun.__file__)
+    return file.endswith(".py") and "-packages" not in file and not file.startswith(tuple(folder + os.sep for folder in libraries))

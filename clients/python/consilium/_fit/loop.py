@@ -24,6 +24,7 @@ class Loop:
         noted.has_loop = True
 
         self._arguments = arguments
+        self.is_still_warming_up = False  # in the last epoch; describe finds out
         self.data = loaders.unwrap(arguments.data, "data")
         self.test = loaders.unwrap(arguments.test, "test")
         self.optimizer, self.scheduler = arguments.optimizer, arguments.scheduler
@@ -102,7 +103,9 @@ class Loop:
 
         loop |= loop_optimiser.describe(self.optimizer, state.tensors(self._arguments.model))
         loop["plateau"] = loop_schedule.describe_plateau(self.scheduler)
-        for group, rates in zip(loop["groups"], loop_schedule.play(self.scheduler, self.optimizer, epochs)):
+        played = loop_schedule.play(self.scheduler, self.optimizer, epochs)
+        self.is_still_warming_up = loop_schedule.is_still_warming_up(self.optimizer, played, epochs)
+        for group, rates in zip(loop["groups"], played):
             group["rates"] = rates
         loop["groups"] = [group for group in loop["groups"] if group["tensors"]]
         return loop

@@ -91,6 +91,13 @@ def play(scheduler: Any, optimizer: Any, epochs: int) -> list[list[float]]:
     return rates
 
 
+def is_still_warming_up(optimizer: Any, played: list[list[float]], epochs: int) -> bool:
+    """Whether a rate has risen in every epoch that play has returned, and is still short of the optimiser's own."""
+    return any(len(rates) == epochs > 1 and all(before < after for before, after in zip(rates, rates[1:]))
+               and group["lr"] < 0.99 * group.get("initial_lr", optimizer.defaults["lr"])
+               for group, rates in zip(optimizer.param_groups, played))
+
+
 def _step(scheduler: Any, optimizer: Any) -> None:
     def other_settings() -> list[Any]:
         return [group.get(key) for group in optimizer.param_groups for key in optimizer.defaults if key != "lr"]

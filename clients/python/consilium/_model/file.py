@@ -37,11 +37,11 @@ def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], n
 
     metadata = _metadata(file) or {}
     frozen, buffers = (json.loads(metadata.get(key, "{}")) for key in ("lacks_frozen", "lacks_buffers"))
-    _check_frozen(model, frozen, file)
-
     kinds = state.kinds(model)
     missing = [name for name, kind in kinds.items() if name not in arrays and kind != "fixed" and name not in frozen and name not in buffers]
     unknown = [name for name in arrays if name not in kinds]
+    _check_prefix([name for name in kinds if name not in arrays], unknown, file)
+    _check_frozen(model, frozen, file)
     if missing:
         hint = 'pass norm="group" as to fit' if "running_" in missing[0] else f"{own.name} is missing; after a demo, pass hospital="
         raise ValueError(f"{file} has no tensor {missing[0]}: either it belongs to another model, or {hint}")
@@ -50,6 +50,21 @@ def load(model: Optional["torch.nn.Module"], results: Union[str, os.PathLike], n
 
     state.assign(model, arrays)
     return model.eval()
+
+
+def _check_prefix(absent: list[str], unknown: list[str], file: pathlib.Path) -> None:
+    """Names a wrapper, such as DataParallel, as the reason why the file's unknown tensors are not the model's absent ones."""
+    def prefixes(longer: list[str], shorter: list[str]) -> list[str]:
+        return [name.removesuffix(end) for name in longer for end in shorter if name.endswith("." + end)]
+
+    for prefix in prefixes(unknown[:1], absent):
+        if {prefix + name for name in absent} >= set(unknown):
+            raise ValueError(f"the tensors in {file} have the prefix {prefix!r}, which the model's lack: wrap the model as the training "
+                             "program did, such as in nn.DataParallel or torch.compile, and load into the wrapper")
+    for prefix in prefixes(absent, unknown[:1]):
+        if {prefix + name for name in unknown} <= set(absent):
+            raise ValueError(f"the model's tensors have the prefix {prefix!r}, which those in {file} lack: pass model.{prefix[:-1]}, or "
+                             "load before you wrap the model")
 
 
 def _check_frozen(model: "torch.nn.Module", recorded: dict[str, str], file: pathlib.Path) -> None:
