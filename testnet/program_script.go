@@ -11,6 +11,7 @@ import (
 	"consilium/internal/node/reads"
 	"consilium/internal/node/scriptpack"
 	"consilium/internal/testnet/cohort"
+	"consilium/internal/testnet/forks"
 	"consilium/node"
 	"consilium/node/trainer"
 )
@@ -22,6 +23,8 @@ type packedScript struct {
 	bundle  trainer.Bundle
 	blobs   string   // the folder with its binary files
 	folders []string // of the hospitals' data; nil for tables
+
+	forks *forks.Server // nil if each launch is a new interpreter
 }
 
 // readsFolders reports whether the hospitals' data are folders for the program to read.
@@ -76,7 +79,8 @@ func (r *manifestReader) prepareCommand(ctx context.Context, x *programTraining)
 	r.tell(x, pack.Warnings)
 
 	x.Command = []string{pack.CheckedWith}
-	return x.useScript(pack.Bundle, x.workDir, request.Tables)
+	hasLoop := scriptpack.Request{Dir: request.Dir, Command: request.Command}.IsScript() // also without --reads
+	return x.useScript(pack.Bundle, x.workDir, request.Tables, hasLoop)
 }
 
 // tell prints warnings at once, since they may explain a failure. A run that prints no progress has them in its report.
@@ -90,12 +94,17 @@ func (r *manifestReader) tell(x *programTraining, warnings []string) {
 }
 
 // useScript makes the hospitals run a packed program in empty folders. data names their tables or folders.
-func (x *programTraining) useScript(b *trainer.Bundle, blobs string, data []string) error {
+func (x *programTraining) useScript(b *trainer.Bundle, blobs string, data []string, hasLoop bool) error {
 	x.script = &packedScript{bundle: trainer.Bundle{Run: b.Run, Files: b.Files, Blobs: b.Blobs, Reads: b.Reads}, blobs: blobs}
 	if b.Reads.IsFolder() {
 		for _, folder := range data {
 			x.script.folders = append(x.script.folders, reads.Locate(folder, b.Reads.Path))
 		}
+	}
+
+	// Only such a script's launches compare their examples, and so notice the order of a set, on which all forks agree.
+	if hasLoop && len(x.Command) == 1 {
+		x.script.forks = forks.Start(x.Command[0], b, x.dir)
 	}
 
 	x.workDir = filepath.Join(x.dir, "program")
@@ -115,8 +124,15 @@ func (s *packedScript) configure(cfg *trainer.Config) {
 		return
 	}
 	cfg.Blobs = s.blobs
+	cfg.BeforeTrial = s.forks.Options
 	if s.folders != nil {
 		cfg.DataFolder = s.folders[cfg.Number-1]
+	}
+}
+
+func (s *packedScript) close() {
+	if s != nil {
+		s.forks.Close()
 	}
 }
 

@@ -56,7 +56,7 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 	}
 	if x, isProgram := s.workload.(*programTraining); isProgram && err == nil {
 		x.conclude(ctx, n.trainings.Reached.State, "")
-		x.audit(ctx)
+		x.audit(ctx, nil)
 	}
 	var v *verdict
 	if err == nil {

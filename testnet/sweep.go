@@ -248,7 +248,7 @@ func (e *experiment) Audit(ctx context.Context) ([]string, error) {
 	}
 
 	x := s.workload.(*programTraining)
-	x.audit(ctx)
+	x.audit(ctx, nil)
 	return x.plan.Warnings(), ctx.Err()
 }
 

@@ -48,6 +48,9 @@ const ReadNodesTable = `Name the relative path at which the program opens its ta
 const SameExamples = "Warning: all hospitals have trained on the same examples, so these figures say nothing about a federation or its " +
 	"dropouts. The program probably reads one file at all of them. Let it take each hospital's rows from consilium.patients()."
 
+// Interrupted is the finding of a demo that has its results, but has not finished its trials.
+const Interrupted = Unchecked + "the program gives the pooled result, because the demo was interrupted."
+
 // VoidsEpsilon follows a finding of [MixesPatients] in a study with differential privacy.
 const VoidsEpsilon = "The study's epsilon does not hold for this program, because one patient can change the gradients of all."
 

@@ -76,7 +76,7 @@ func (s *Server) start(interpreter string, b *trainer.Bundle) error {
 	if err := errors.Join(os.WriteFile(server, serverSource, 0o600), os.WriteFile(launcher, launcherSource, 0o600)); err != nil {
 		return err
 	}
-	s.options = []string{"-I", "-S", launcher, interpreter}
+	s.options = []string{"-I", "-S", launcher, interpreter, "--"} // a node adds options to a command that ends in an interpreter
 
 	cmd := exec.Command(interpreter, "-X", "consilium", server)
 	cmd.Dir = s.dir

@@ -1,6 +1,6 @@
 """Stands for one launch of a script, which a fork of server.py runs. See forks.go.
 
-    python3 -I -S launcher.py INTERPRETER SCRIPT ARGUMENT...
+    python3 -I -S launcher.py INTERPRETER -- SCRIPT ARGUMENT...
 """
 import json, os, socket, sys
 
@@ -18,9 +18,9 @@ def is_forked(server: socket.socket, command: list[str]) -> bool:
         return False
 
 
-def main(interpreter: str, *command: str) -> None:
+def main(interpreter: str, command: list[str]) -> None:
     server = socket.socket(socket.AF_UNIX)
-    if not is_forked(server, list(command)):
+    if not is_forked(server, command):
         os.execvp(interpreter, [interpreter, "-X", "consilium", *command])
 
     os.closerange(0, 3)  # so that the pipes close with the script's ends
@@ -28,4 +28,4 @@ def main(interpreter: str, *command: str) -> None:
     os._exit(status[0] if status else 1)
 
 
-main(*sys.argv[1:])
+main(sys.argv[1], sys.argv[3:])
