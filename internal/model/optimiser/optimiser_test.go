@@ -44,7 +44,7 @@ func TestMovingAllWeightsHasTheBitsOfMovingEach(t *testing.T) {
 	step := Config{Method: method, Rate: 0.01, Beta1: 0.9, Beta2: 0.999, Epsilon: 1e-6, Unbiased: true}.Step(3)
 
 	for n := range 40 {
-		room := func() Stored { return Stored{make([]byte, 4*n+4), [2][]byte{make([]byte, 4*n+4), make([]byte, 4*n+4)}} }
+		room := func() Stored { return Stored{make([]byte, 4*n+4), [3][]byte{make([]byte, 4*n+4), make([]byte, 4*n+4)}} }
 		got := room()
 		want := room()
 		directions := make([]float64, n)
