@@ -94,3 +94,29 @@ func TestAnOverwrittenOriginalHoldsTheNextLaunch(t *testing.T) {
 		<-p.exited
 	}
 }
+
+// BenchmarkLaunchInPlace times a launch in the sandbox, up to the program's model. Each folder has a sparse file of the given size.
+func BenchmarkLaunchInPlace(b *testing.B) {
+	socket, _, _ := serviceManager(b)
+	bundle := &Bundle{}
+	require.NoError(b, Inspect(b.Context(), Config{Place: Place{Command: trainertest.Command(), Folder: b.TempDir()}}, bundle, Start{}))
+	bundle.Reads = &reads.Spec{Path: "data"}
+
+	for _, c := range [][2]int64{{10, 0}, {200_000, 1 << 40}} {
+		folder := b.TempDir()
+		for i := range c[0] {
+			require.NoError(b, os.WriteFile(filepath.Join(folder, fmt.Sprint(i)), nil, 0o600))
+		}
+		require.NoError(b, os.Truncate(filepath.Join(folder, "0"), c[1]))
+
+		site := reads.NewSite(b.TempDir(), socket, []string{folder})
+		cfg := Config{Place: Place{Command: []string{socket}, Admit: func() (reads.Data, error) { return site.Provide(folder) }}}
+		b.Run(fmt.Sprint(c[0], " files"), func(b *testing.B) {
+			for b.Loop() {
+				p, _, err := cfg.handshake(b.Context(), bundle, Start{})
+				require.NoError(b, err)
+				p.kill()
+			}
+		})
+	}
+}
