@@ -105,6 +105,10 @@ func (d deletion) describe(scope studyfiles.Scope) (studyfiles.Deletion, error) 
 	if working := job.ProgramFolder(d.home, d.dir); working != "" {
 		shown.WorkingFolder = d.relative(working)
 	}
+	saved := filepath.Join(d.dir, lastrun.FilesFolder)
+	if info, err := os.Lstat(saved); err == nil && info.Mode()&os.ModeSymlink == 0 { // a link is spared
+		shown.ScriptFiles = d.relative(saved)
+	}
 
 	spared, err := studyfiles.ListSpared(d.dir)
 	for _, place := range spared {
@@ -123,9 +127,6 @@ func (d deletion) describe(scope studyfiles.Scope) (studyfiles.Deletion, error) 
 	}
 	for _, path := range paths {
 		shown.Bytes += studyfiles.Size(path)
-		if path == filepath.Join(d.dir, lastrun.FilesFolder) && !slices.ContainsFunc(spared, func(s studyfiles.Spared) bool { return s.Path == path }) {
-			shown.ScriptFiles = d.relative(path)
-		}
 		shown.OwnTensors = shown.OwnTensors || filepath.Base(path) == trainer.OwnFile
 		shown.Predictions = shown.Predictions || filepath.Base(path) == results.PredictionsFile
 	}

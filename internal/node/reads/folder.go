@@ -140,7 +140,8 @@ func empty(folder string) error {
 }
 
 func unreadable(folder string, err error) error {
-	return fmt.Errorf("%s cannot be read (%w): name a folder on the node's machine, all of which its account may read", folder, withoutName(err))
+	return fmt.Errorf("%s cannot be read (%w): mount its disk, or name a folder on the node's machine, all of which its account may read",
+		folder, withoutName(err))
 }
 
 // withoutName removes the file's name from an error, since that may be a patient's.
