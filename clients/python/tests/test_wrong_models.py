@@ -72,6 +72,58 @@ class Poisson(unittest.TestCase):
             self.assertEqual(("scaled outcome" in " ".join(packed["faults"]), packed["corrections"]), (warns, []), loss)
 
 
+class Stay(nn.Module):
+    """A module whose training_step is a function of itself, its inputs and its targets."""
+
+    def __init__(self, step):
+        super().__init__()
+        self.net, self.loss = line(), step
+
+    def forward(self, x):
+        return self.net(x)
+
+    def training_step(self, batch, index):
+        return self.loss(self, *batch)
+
+
+class TrainingStep(unittest.TestCase):
+    def pack(self, step, frames=(), **start):
+        return run(lambda: consilium.fit(Stay(step), inputs="marker", outcome="visits"), list(frames), **COUNTS, **start)[0]
+
+    def test_a_poisson_loss_gets_counts(self):
+        def step(model, x, y):
+            return functional.poisson_nll_loss(model(x).flatten(), y)
+
+        packed, update = self.pack(step, [{}])
+        model, counts = line(), torch.tensor(VISITS, dtype=torch.float32)
+        self.assertEqual((packed["corrections"], packed["faults"]), ([corrections.RAW_OUTCOME, corrections.TRAINING_STEP], []))
+        np.testing.assert_allclose(update["values"], gradient(model, step(model, X[:40], counts[:40])), rtol=1e-4)
+        self.assertAlmostEqual(update["metrics"]["absolute_error"], (model(X).exp()[:, 0] - counts)[40:].abs().mean().item(), places=4)
+
+        _, earlier = self.pack(step, [{}], inspect=False, corrections=[corrections.TRAINING_STEP])
+        model = line()
+        np.testing.assert_allclose(earlier["values"], gradient(model, step(model, X[:40], counts[:40] / 30 - 1)), rtol=1e-4)
+
+    def test_a_step_that_broadcasts_yields_to_the_default_loss(self):
+        for step in (lambda m, x, y: functional.mse_loss(m(x), y), lambda m, x, y: (y - m.net(x)).abs().mean(),
+                     lambda m, x, y: functional.poisson_nll_loss(m(x), y), lambda m, x, y: (m(x)[:, 0] - y[:, None]).square().mean()):
+            (packed,) = self.pack(step)
+            self.assertEqual(packed["corrections"], [])
+            self.assertIn("training_step is not used, because it broadcasts", " ".join(packed["faults"]))
+
+    def test_another_step_is_warned_of_if_it_depends_on_the_origin(self):
+        def ranking(m, x, y):
+            return functional.softplus((m(x).T - m(x)) * (y[:, None] - y).sign()).mean()
+
+        for step, warns in ((lambda m, x, y: functional.l1_loss(m(x), y[:, None]), False), (ranking, False),
+                            (lambda m, x, y: functional.mse_loss(m.net(x)[:, 0], y), False),
+                            (lambda m, x, y: functional.mse_loss(m.forward(x)[:, 0], y) + 0 * (m(x) * torch.ones(2)).sum(), False),
+                            (lambda m, x, y: (m(x)[:, 0].exp() - y * m(x)[:, 0]).mean(), True),
+                            (lambda m, x, y: ((m.net(x)[:, 0] - y).abs() / y.abs()).mean(), True)):
+            (packed,) = self.pack(step)
+            self.assertEqual(("scaled outcome" in " ".join(packed["faults"]), packed["corrections"]), (warns, [corrections.TRAINING_STEP]))
+
+
 class Warnings(unittest.TestCase):
     def test_a_loss_has_to_suit_the_last_layer(self):
         def pair(*after):

@@ -5,6 +5,7 @@ from typing import Any, Optional
 import torch
 
 from .._data.table import Table
+from .._fit import own_step
 from .._fit.learner import Learner, Mean, skip_reshaping
 from .._fit.short_form import Supervised
 from .weights import nodes_of
@@ -32,7 +33,8 @@ def find_faults(learner: Learner, supervised: Optional[Supervised], table: Optio
         learner.train_mode()
         if mismatch := _find_mismatch(learner.loss(batch, examples).mean) or _find_hidden_mismatch(supervised):
             return [mismatch]
-        if supervised and supervised.loss and table and table.scales_outcome() and _depends_on_origin(learner, supervised, batch):
+        has_own_loss = supervised and (supervised.loss or supervised.own_step)
+        if has_own_loss and supervised and table and table.scales_outcome() and _depends_on_origin(learner, supervised, batch):
             return [SCALED_OUTCOME]
     except Exception:  # the other checks report a step that fails, and a loss need not take invented outputs
         pass
@@ -69,11 +71,16 @@ def _depends_on_origin(learner: Learner, supervised: Supervised, batch: Any) -> 
     targets = torch.tensor([-0.6, -0.1, 0.3, 0.8], device=like.device)
     outputs = torch.tensor([0.2, 0.4, 0.9, 0.1], device=like.device)[:, None].repeat(1, width)
 
+    def loss_of(output: torch.Tensor, target: torch.Tensor) -> Any:
+        if supervised.own_step:
+            return own_step.loss_at(supervised.own_step, learner.model, batch, output, target)
+        return supervised.loss_of(learner.model, output, target)
+
     def loss_at(shift: float, columns: Any) -> float:
         shifted = outputs.clone()
         shifted[:, columns] += shift
         with torch.no_grad():
-            return float(Mean.of(supervised.loss_of(learner.model, shifted.reshape(-1, *like.shape[1:]), targets + shift), 4).mean)
+            return float(Mean.of(loss_of(shifted.reshape(-1, *like.shape[1:]), targets + shift), 4).mean)
 
     unshifted = loss_at(0, 0)
     if math.isfinite(unshifted) and loss_at(0, 0) != unshifted:  # it draws random numbers

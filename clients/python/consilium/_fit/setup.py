@@ -15,7 +15,7 @@ from .._model.lightning_hooks import BatchHooks, defines
 from .._node import corrections, findings, launch
 from .._node.notes import noted
 from .._node.start import Start
-from . import class_auc, devices, dpsgd, poisson, precision
+from . import class_auc, devices, dpsgd, own_step, poisson, precision
 from .arguments import Arguments
 from .constant import Constant
 from .learner import Learner, sample_readable
@@ -40,6 +40,7 @@ class Setup:
         self.loop = Loop(arguments) if arguments.replaces_loop else None
         self._prepare_model()
 
+        self._takes_training_step = corrections.is_recorded(study, corrections.TRAINING_STEP)
         self.table = self._read_table()
         self._prepare_learner(*self._make_examples())
 
@@ -90,7 +91,7 @@ class Setup:
 
         inputs = [arguments.inputs] if isinstance(arguments.inputs, str) else list(arguments.inputs)
         table = Table(self.study, launch.cells(), inputs, arguments.outcome, bool(arguments.missing))
-        table.has_raw_outcome = table.scales_outcome() and _needs_raw_outcome(arguments.loss, self.device, self.study)
+        self._choose_loss(table)
         if arguments.standardise:
             table.standardise(self.study)
         return table
@@ -153,7 +154,7 @@ class Setup:
                                  "each class")
             measure = functools.partial(class_auc.measure, self.supervised)
         if self.short_form:
-            if self._takes_training_step(some):
+            if self._takes_training_step:
                 self.supervised.own_step = step
             step, measure = self.supervised.step, measure or self.supervised.measure
 
@@ -164,30 +165,37 @@ class Setup:
         self.clipper = dpsgd.Clipper(self.learner)
         self.constant = Constant(self.learner, self.short_form, reports_loss=not (arguments.measure or self.supervised.own_step))
 
-    def _takes_training_step(self, examples: Examples) -> bool:
-        """Whether the short form trains by the module's training_step, which may have been written for batches of another form."""
-        if not self.study.inspect:
-            return corrections.is_recorded(self.study, corrections.TRAINING_STEP)
-        is_offered = corrections.TRAINING_STEP in self.study.corrections
-        if self.arguments.loss or not is_offered or not defines(self.model, "training_step"):
-            return False
+    def _choose_loss(self, table: Table) -> None:
+        """Decides whether the short form trains by the module's training_step, and whether its loss gets the outcome unscaled."""
+        study, loss = self.study, self.arguments.loss
+        if not study.inspect:
+            table.has_raw_outcome = table.scales_outcome() and corrections.is_recorded(study, corrections.RAW_OUTCOME)
+            return
 
+        if loss is not None:
+            is_poisson = table.scales_outcome() and poisson.is_poisson(loss, self.device)
+        elif corrections.TRAINING_STEP in study.corrections and not self.arguments.step and defines(self.model, "training_step"):
+            is_poisson = self._try_training_step(table)
+        else:
+            return
+        table.has_raw_outcome = is_poisson and corrections.request(study, corrections.RAW_OUTCOME)
+
+    def _try_training_step(self, table: Table) -> bool:
+        """Takes that step unless it was written for batches of another form, and reports whether it then needs counts."""
+        learn, test = self._examples_of_table(table)  # only for this trial, since the table is not standardised yet
+        examples = learn if len(learn) else test
         batch = examples.load(sample_readable(examples, 2), 0)
+        step = functools.partial(_own_loss, self.progress)
+
         with state.unchanged(self.model):
-            try:
-                _own_loss(self.progress, self.model, batch)
-            except (Exception, SystemExit) as error:
-                self.faults.append(findings.note(
-                    f"training_step is not used, because it raises {type(error).__name__} on a batch of inputs and "
-                    "outcome. The default loss takes its place. Let it accept (inputs, target), or pass loss=."))
-                return False
-        return corrections.request(self.study, corrections.TRAINING_STEP)
-
-
-def _needs_raw_outcome(loss: Any, device: torch.device, study: Start) -> bool:
-    if not study.inspect:
-        return corrections.is_recorded(study, corrections.RAW_OUTCOME)
-    return loss is not None and poisson.is_poisson(loss, device) and corrections.request(study, corrections.RAW_OUTCOME)
+            misfit = own_step.find_misfit(step, self.model, batch)
+            is_poisson = not misfit and table.scales_outcome() and own_step.is_poisson(step, self.model, batch)
+        if misfit:
+            self.faults.append(findings.note(
+                f"training_step is not used, because it {misfit} on a batch of inputs and outcome. The default loss takes its place. "
+                "Let it accept (inputs, target), or pass loss=."))
+        self._takes_training_step = not misfit and corrections.request(self.study, corrections.TRAINING_STEP)
+        return is_poisson
 
 
 def _kinds(model: torch.nn.Module, own: Sequence[str], study: Start) -> dict[str, str]:
