@@ -67,7 +67,7 @@ func TestOnlyAFolderBelowAnArchiveIsReadInPlace(t *testing.T) {
 	_, err = site.Provide(top + "/disk/ct")
 	expectError(t, err, "the sandbox cannot read")
 
-	if site = NewSite(t.TempDir(), "python3", []string{archive}); site.InPlace(archive) || site.DescribeArchives() != "" {
+	if site = NewSite(t.TempDir(), "sh", []string{archive}); site.InPlace(archive) || site.DescribeArchives() != "" {
 		t.Error("an archive counts without a sandbox")
 	}
 }
