@@ -1,5 +1,11 @@
 package main
 
+import "errors"
+
+// errUnchecked ends a demo that was interrupted after its training.
+var errUnchecked = errors.New("interrupted: the training's results are kept, but the checks of the script are incomplete. " +
+	"Repeat the demo before you rely on them")
+
 // Trying implements [rehearsal.Script].
 func (o *programOutput) Trying(trial int) {
 	if trial == 1 {
