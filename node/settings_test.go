@@ -54,3 +54,11 @@ func TestSettingsAreWrittenWithExamples(t *testing.T) {
 		t.Fatalf("%+v, %v", got, err)
 	}
 }
+
+func TestAnArchiveNeedsAFullPath(t *testing.T) {
+	home := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(home, SettingsFile), []byte("name = 'a'\narchives = ['/srv/ct', 'mri']\n"), 0o600))
+	if _, err := ReadSettings(home); err == nil || !strings.Contains(err.Error(), `line 2: the archive "mri"`) {
+		t.Errorf("got %v, want the line and the relative path", err)
+	}
+}

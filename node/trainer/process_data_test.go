@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/model/curve"
 	"consilium/internal/node/reads"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -63,16 +64,43 @@ func TestAFolderThatTheSandboxShowsToAllIsRefused(t *testing.T) {
 	require.NoError(t, reads.CheckHidden(cfg.Command, filepath.Join(cfg.DataFolder, "out of reach")))
 }
 
+// largeFolder returns a folder whose file "volume" is too large to copy.
+func largeFolder(t *testing.T) string {
+	volume := filepath.Join(t.TempDir(), "volume")
+	require.NoError(t, os.WriteFile(volume, nil, 0o600))
+	require.NoError(t, os.Truncate(volume, 257<<20))
+	return filepath.Dir(volume)
+}
+
+func TestAnOriginalThatVanishesInTheLastRoundReachesTheResults(t *testing.T) {
+	long.SkipIfShort(t)
+
+	plan := planOf(t, Plan{Rounds: 1})
+	plan.Reads = &reads.Spec{Path: "data"}
+	folder, keep := largeFolder(t), t.TempDir()
+	h := start(t, plan, "a1", func(c *Config) { c.DataFolder, c.Keep = folder, keep })
+	state, err := h.Start()
+	require.NoError(t, err)
+	state = sum(t, state, []*Trainer{h})
+
+	require.NoError(t, os.Remove(filepath.Join(folder, "volume")))
+	for step := StepTrain; step != ""; step, _, _ = h.Next(state) {
+		state = sum(t, state, []*Trainer{h})
+	}
+
+	var report curve.Report
+	require.NoError(t, report.AddRemarks(keep, "a1"))
+	if got := fmt.Sprint(report.Remarks); !strings.Contains(got, "1 file in the hospital's folder") {
+		t.Errorf("the results say %s, want the file that has vanished", got)
+	}
+}
+
 // A trial has neither a log nor a private folder, and the next launch follows at once.
 func TestAnOverwrittenOriginalHoldsTheNextLaunch(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for _, isTrial := range []bool{false, true} {
-		folder := t.TempDir()
-		volume := filepath.Join(folder, "volume")
-		require.NoError(t, os.WriteFile(volume, nil, 0o600))
-		require.NoError(t, os.Truncate(volume, 257<<20))
-
+		folder := largeFolder(t)
 		cfg := Config{Place: Place{Command: []string{"sh"}, Folder: t.TempDir()}, Keep: t.TempDir()}
 		keep := cfg.Keep
 		cfg.Admit = func() (reads.Data, error) { return reads.Data{Folder: folder}, reads.Site{}.CheckApproval(keep) }
