@@ -31,11 +31,11 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	}
 	// Only a study with a training program has no Work yet, since that is the running program.
 	if cfg.Work == nil {
-		work, err := r.startProgram(ctx)
-		if err != nil {
+		if err := r.markLastRun(); err != nil {
 			return nil, err
 		}
-		if err := r.markLastRun(work); err != nil {
+		work, err := r.startProgram(ctx)
+		if err != nil {
 			return nil, err
 		}
 		cfg.Work = work

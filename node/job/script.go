@@ -4,18 +4,23 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/internal/node/footprint"
 	"consilium/internal/node/lastrun"
-	"consilium/node/rounds"
 )
 
 // markLastRun notes that a script is to run again after the training that this hospital now begins or resumes.
-func (r *run) markLastRun(work rounds.Work) error {
-	if program := work.(rounds.External); program.Loop == nil || program.Validate || r.Helps() {
-		return nil
+// That does not depend on whether the program can start now.
+func (r *run) markLastRun() error {
+	plan, err := r.Study.ExternalPlan(r.Roster.Thresholds())
+	if err != nil || plan.Loop == nil || plan.Validate || r.Helps() {
+		return err
+	}
+	if err := os.MkdirAll(r.dir(), 0o700); err != nil {
+		return err
 	}
 	return lastrun.MarkDue(r.dir())
 }

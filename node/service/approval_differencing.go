@@ -102,8 +102,11 @@ func (s *Service) fetchAllSets(ctx context.Context, asked setsRequest) (connecte
 func (s *Service) serveBarred(r *http.Request) (any, error) {
 	own, _ := job.EarlierSets(r.Context(), s.hospital.Home, false) // a member without a table has none
 	_, others := s.fetchAllSets(r.Context(), setsRequest{})
-	sets := slices.Concat(append(others, own)...)
+	return s.missingFrom(slices.Concat(append(others, own)...)), nil
+}
 
+// missingFrom returns the members that one of the sets lacks.
+func (s *Service) missingFrom(sets []rounds.EarlierSet) []string {
 	names := []string{}
 	for _, m := range s.hospital.Roster.Members {
 		member := store.Member{Key: identity.Fingerprint(m.PublicKey()), Name: m.Name}
@@ -111,7 +114,39 @@ func (s *Service) serveBarred(r *http.Request) (any, error) {
 			names = append(names, m.Name)
 		}
 	}
-	return names, nil
+	return names
+}
+
+func findsData(spec *study.Study) bool { return spec.Kind() == study.Program && spec.Variables() == nil }
+
+// uncounted returns the members that the count of a program which finds its own data has to leave out, given the other hospitals' sets.
+func (s *Service) uncounted(ctx context.Context, spec *study.Study, others ...[]rounds.EarlierSet) []string {
+	if !findsData(spec) || s.options.Together {
+		return nil
+	}
+	own, _ := job.EarlierSets(ctx, s.hospital.Home, true) // the guard itself refuses a damaged ledger
+	return slices.DeleteFunc(s.missingFrom(slices.Concat(append(others, own)...)), func(name string) bool {
+		return spec.Helps(name) || slices.Contains(spec.Reveals, name)
+	})
+}
+
+// foreseeCount returns the warnings about such members that shown lacks, for a study that has not begun. It asks the other hospitals,
+// because one that was offline has no record of the earlier sum, and its own results would then lack the reason.
+func (s *Service) foreseeCount(ctx context.Context, spec *study.Study, shown []string) (warnings []string) {
+	if !findsData(spec) {
+		return nil
+	}
+
+	_, others := s.fetchAllSets(ctx, setsRequest{FindsData: true})
+	for _, name := range s.uncounted(ctx, spec, others...) {
+		if warning := curve.DescribeUncounted(name); !slices.Contains(shown, warning) {
+			warnings = append(warnings, warning)
+		}
+		if name == s.hospital.Name(s.hospital.Self) {
+			_ = curve.NoteUncounted(s.hospital.StudyDir(spec.Hash()), name) // the other hospitals' results have it, too
+		}
+	}
+	return warnings
 }
 
 // checkOthersSets returns an error if any connected hospital would reject the study. The error groups the hospitals by reason.

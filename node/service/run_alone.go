@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"time"
 
 	"consilium/internal/base/panics"
 	"consilium/internal/model/curve"
@@ -20,9 +21,27 @@ import (
 // aloneQueue schedules what this hospital's program does alone after a training, one study at a time: a script's last run, and the copy
 // of alone=True. Only the main loop touches it.
 type aloneQueue struct {
-	settled map[protocol.Hash]bool // studies that need no further attempt while this node runs
-	current *proposal.Study        // whose program is running, or nil
+	settled map[protocol.Hash]bool  // studies that need no further attempt while this node runs
+	retries map[protocol.Hash]retry // of those whose program could not start
+	current *proposal.Study         // whose program is running, or nil
 	cancel  context.CancelFunc
+}
+
+// The pause before a program that could not start is tried again doubles from the first of these to the second.
+const (
+	firstAlonePause   = 5 * time.Second
+	longestAlonePause = 5 * time.Minute
+)
+
+// retry is the backoff of one study. The zero value is due.
+type retry struct {
+	pause time.Duration
+	at    time.Time
+}
+
+func (r retry) next(now time.Time) retry {
+	pause := min(max(2*r.pause, firstAlonePause), longestAlonePause)
+	return retry{pause, now.Add(pause)}
 }
 
 // scheduleAlone starts the next run that is due. It gives way to the program of a study, which may need all memory of the GPU, and
@@ -46,7 +65,7 @@ func (s *Service) scheduleAlone(ctx context.Context) {
 				q.settled[p.ID] = true
 			} else if no, isRejected := s.signer.facts.rejection(p); isRejected && !no.Follows { // a restored home's no came after the end
 				q.settled[p.ID] = lastrun.Cancel(s.hospital.StudyDir(p.Hash)) == nil
-			} else if resultsOf(s.hospital.Home, p) != "" {
+			} else if resultsOf(s.hospital.Home, p) != "" && !time.Now().Before(q.retries[p.ID].at) {
 				s.startAlone(ctx, e, p)
 				return
 			}
@@ -62,26 +81,35 @@ func (s *Service) startAlone(ctx context.Context, e *epoch, p *proposal.Study) {
 	training, cancel := context.WithCancel(ctx)
 	s.alone.current = p
 	s.alone.cancel = cancel
+	_, isRetry := s.alone.retries[p.ID]
 	s.tasks.Go(func() {
 		defer cancel()
-		if err := panics.Catch(func() error { return s.runAlone(training, place, p) }); err != nil {
+		staysDue := false
+		err := panics.Catch(func() (err error) {
+			staysDue, err = s.runAlone(training, place, p, isRetry)
+			return err
+		})
+		if err != nil {
 			s.hospital.Logger.Error("add this hospital's own run of the program to the results", "study", p.Name, "error", err)
 		}
 
-		isSettled := training.Err() == nil
+		isInterrupted := training.Err() != nil
 		s.post(ctx, func() {
 			s.alone.current = nil
-			s.alone.settled[p.ID] = isSettled
+			s.alone.settled[p.ID] = !isInterrupted && !staysDue
+			if staysDue {
+				s.alone.retries[p.ID] = s.alone.retries[p.ID].next(time.Now())
+			}
 		})
 	})
 }
 
-// runAlone runs what is still due of a study, and writes its results again.
-func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Study) error {
+// runAlone runs what is still due of a study, and writes its results again. It reports whether something could not start.
+func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Study, isRetry bool) (staysDue bool, err error) {
 	folder := resultsOf(place.Home, p)
 	dir := s.hospital.StudyDir(p.Hash)
-	if reports, err := curve.Read(folder); !lastrun.IsDue(dir) && (err != nil || len(reports) == 0 || !reports[0].AwaitsAlone) {
-		return err
+	if isDue, err := isAloneDue(dir, folder); !isDue {
+		return false, err
 	}
 
 	var r result
@@ -90,7 +118,7 @@ func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Stu
 		err = json.Unmarshal(data, &r)
 	}
 	if err != nil || r.Ended != nil {
-		return err
+		return false, err
 	}
 
 	source := sourceOf(s.hospital, p, place.Roster)
@@ -107,10 +135,13 @@ func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Stu
 	s.folders.Lock()
 	defer s.folders.Unlock()
 	if studyfiles.IsDeleted(dir) { // the script may have left its files since
-		return studyfiles.Erase(dir, studyfiles.Working, studyfiles.Result)
+		return false, studyfiles.Erase(dir, studyfiles.Working, studyfiles.Result)
 	}
 	if ctx.Err() != nil && !hasRun {
-		return nil
+		return false, nil
+	}
+	if isRetry && !hasRun && found == nil { // the results say so already
+		return true, nil
 	}
 
 	if found != nil { // otherwise it may have been recorded just before a crash
@@ -120,5 +151,44 @@ func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Stu
 	if hasRun {
 		err = errors.Join(err, source.RecordLastRun())
 	}
-	return err
+	staysDue, _ = isAloneDue(dir, folder)
+	return staysDue && err == nil, err
+}
+
+// isAloneDue reports whether a study with this private folder and these results awaits a last run or a copy.
+func isAloneDue(dir, results string) (bool, error) {
+	if lastrun.IsDue(dir) {
+		return true, nil
+	}
+	reports, err := curve.Read(results)
+	return err == nil && len(reports) > 0 && reports[0].AwaitsAlone, err
+}
+
+// approveAgain serves the approval of a finished study whose program is still to run here: it names another folder, or lifts a hold. It
+// returns nil for any other answer.
+func (s *Service) approveAgain(ctx context.Context, p *proposal.Study, reply Reply) (listed *Listed, err error) {
+	isDue := false
+	if err := s.inspect(ctx, func() error {
+		_, isDue = s.alone.retries[p.ID]
+		isDue = isDue && !s.alone.settled[p.ID]
+		return nil
+	}); err != nil || !isDue || !reply.Approve {
+		return nil, err
+	}
+
+	folder := folderChoice{s.place(), p.Spec}
+	if err := folder.checkReply(reply, true, proposal.Finished); err != nil {
+		return nil, err
+	}
+	if err := folder.grant(reply.Folder); err != nil {
+		return nil, err
+	}
+
+	err = s.call(ctx, func() error {
+		s.alone.retries[p.ID] = retry{}
+		listed = new(s.list(s.entryOf(p)))
+		listed.Now += " The program's run at this hospital is tried again now."
+		return nil
+	})
+	return listed, err
 }

@@ -70,3 +70,16 @@ func (r Report) RemarkCautions() (sentences []string) {
 	}
 	return sentences
 }
+
+// DescribeUncounted says why the count of a program that finds its own data leaves out a hospital that is online.
+func DescribeUncounted(hospital string) string {
+	return fmt.Sprintf("%s is left out of the count of examples even while online, because an earlier study lacked it. "+
+		"Comparing the two would reveal its own totals. The same holds for a scaler and for a validation. "+
+		"All folders count as one table, since no node can tell whether two have the same patients. "+
+		"To include it, propose the study with --reveals %s.", words.Name(hospital), hospital)
+}
+
+// NoteUncounted is NoteRemark for DescribeUncounted.
+func NoteUncounted(dir, hospital string) error {
+	return NoteRemark(dir, "uncounted "+hospital, DescribeUncounted(hospital))
+}

@@ -6,6 +6,7 @@
 package outage
 
 import (
+	"errors"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +17,9 @@ const (
 	MaxWait         = 24 * time.Hour
 	MaxBlockingWait = 15 * time.Minute
 )
+
+// ErrNotStarted matches a failure that came before a program's first line, and so is none of its own.
+var ErrNotStarted = errors.New("the program has not started")
 
 // Error is a failure that may pass, or that an administrator can mend: the program cannot start, or has crashed in mid-training.
 type Error struct {

@@ -2,17 +2,20 @@ package training
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 
 	"consilium/internal/base/panics"
 	"consilium/internal/base/progress"
 	"consilium/internal/model/curve"
+	"consilium/node/internal/outage"
 	"consilium/node/rounds"
 	"consilium/node/study"
 )
 
 // TrainAlone trains the copy that a program asks for by alone=True, given the study's final state. start prepares the program. The
-// result is for RecordAlone, also after a failure, which is logged and not retried. It is nil if no copy is due, or if ctx has ended.
+// result is for RecordAlone, also after a failure, which is logged and not retried. It is nil if no copy is due, if ctx has ended, or
+// if the program has not started, so that the copy stays due.
 func (s Source) TrainAlone(ctx context.Context, state []byte, start func(context.Context) (rounds.Work, error), log *slog.Logger) *curve.Own {
 	if s.Study.Kind() != study.Program {
 		return nil
@@ -27,14 +30,19 @@ func (s Source) TrainAlone(ctx context.Context, state []byte, start func(context
 	ctx = progress.With(ctx, func(string, int, int) {}) // a node would log a line every two seconds
 
 	var found curve.Own
+	isPrepared := false
 	err := panics.Catch(func() error {
 		work, err := start(ctx)
-		if err == nil {
+		if isPrepared = err == nil; isPrepared {
 			found, err = work.(rounds.External).TrainAlone(state)
 		}
 		return err
 	})
 	if ctx.Err() != nil {
+		return nil
+	}
+	if !isPrepared || errors.Is(err, outage.ErrNotStarted) {
+		log.Warn("the training on this hospital's patients alone cannot start yet, and stays due", "study", s.Study.Name, "error", err)
 		return nil
 	}
 	if err != nil {

@@ -2,16 +2,19 @@ package training
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 
 	"consilium/internal/base/panics"
 	"consilium/internal/model/curve"
 	"consilium/internal/node/lastrun"
+	"consilium/node/internal/outage"
 	"consilium/node/rounds"
 )
 
 // RunScript lets a script run to its end with the study's final state, if that is due. start prepares the program. It reports whether
-// the caller has to write the results again and call [Source.RecordLastRun]. A failure is a remark in these results, and is not retried.
+// the caller has to call [Source.RecordLastRun], after it has written the results again. A failure is a remark in these results. A script
+// that has failed by itself is not run again, whereas one that has not started stays due.
 func (s Source) RunScript(ctx context.Context, state []byte, start func(context.Context) (rounds.Work, error), log *slog.Logger) bool {
 	if !lastrun.IsDue(s.dir()) {
 		return false
@@ -21,18 +24,29 @@ func (s Source) RunScript(ctx context.Context, state []byte, start func(context.
 	ctx, cancel := context.WithCancel(ctx) // which ends the program, and closes its log
 	defer cancel()
 
+	isPrepared := false
 	err := panics.Catch(func() error {
 		work, err := start(ctx)
-		if err == nil {
-			_ = work.(rounds.External).Conclude(state) // it records its own failure
+		if isPrepared = err == nil; isPrepared {
+			err = work.(rounds.External).Conclude(state) // it records the script's own failure
 		}
 		return err
 	})
-	if err != nil && ctx.Err() == nil {
-		log.Warn("start the script's last run; the joint model is not affected", "study", s.Study.Name, "error", err)
-		_ = curve.NoteRemark(s.dir(), curve.TopicLastRun, "The script's last run could not start. The node's log says why.") // it is logged
+
+	// A remark that cannot be written is no loss: the log has the failure, and the results say whether the run is due.
+	switch {
+	case ctx.Err() != nil:
+		return false
+	case !isPrepared || errors.Is(err, outage.ErrNotStarted):
+		log.Warn("the script's last run cannot start yet, and stays due", "study", s.Study.Name, "error", err)
+		_ = curve.NoteRemark(s.dir(), curve.TopicLastRun, "The script's last run cannot start yet, and stays due. The node's log says why.")
+		return false
+	case err == nil:
+		_ = curve.NoteRemark(s.dir(), curve.TopicLastRun, "")
+	case errors.As(err, new(*panics.Error)):
+		log.Error("the script's last run has panicked: please report this", "study", s.Study.Name, "error", err)
 	}
-	return ctx.Err() == nil
+	return true
 }
 
 // RecordLastRun keeps the script from running again.

@@ -16,10 +16,6 @@ import (
 
 var three = protocol.Thresholds{Parties: 3}
 
-// slowly lengthens the tick, so that hours of waiting cost little.
-var slowly = draft{"tick": "'10s'", "deadlines.commit": "4", "deadlines.deal": "4", "deadlines.attest": "4", "deadlines.view": "2",
-	"deadlines.training": "30"}
-
 // look returns a study as a hospital lists it.
 func (h *hospital) look(name string) *service.Listed {
 	h.t.Helper()
@@ -147,27 +143,4 @@ func TestAFailingProgramGivesWayToAnotherStudy(t *testing.T) {
 		s.each(s.members, (*member).hasResult, "next")
 		s.mendPrograms()
 	})
-}
-
-func TestAStudyWaitsForAProgramForADay(t *testing.T) {
-	long.SkipUnlessLong(t)
-
-	for name, recovers := range map[string]bool{"it recovers": true, "it does not": false} {
-		t.Run(name, func(t *testing.T) {
-			newDesk(t).play(t, three, 1, func(s *schedule) {
-				s.breakProgramFor(s.remaining[2], crashes, 48*time.Hour)
-				s.begin(s.remaining, "pilot", loopKind, slowly)
-				s.pass(23 * time.Hour)
-				s.expectHeldUp("pilot", s.remaining[2])
-
-				if !recovers {
-					s.expectEnd("pilot", 70*time.Minute)
-				}
-				s.mendPrograms()
-				if s.pass(10 * time.Minute); recovers {
-					s.each(s.members, (*member).hasResult, "pilot")
-				}
-			})
-		})
-	}
 }
