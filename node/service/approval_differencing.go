@@ -117,7 +117,9 @@ func (s *Service) missingFrom(sets []rounds.EarlierSet) []string {
 	return names
 }
 
-func findsData(spec *study.Study) bool { return spec.Kind() == study.Program && spec.Variables() == nil }
+func findsData(spec *study.Study) bool {
+	return spec.Kind() == study.Program && spec.Variables() == nil
+}
 
 // uncounted returns the members that the count of a program which finds its own data has to leave out, given the other hospitals' sets.
 func (s *Service) uncounted(ctx context.Context, spec *study.Study, others ...[]rounds.EarlierSet) []string {

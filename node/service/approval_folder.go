@@ -2,6 +2,7 @@ package service
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path/filepath"
 
@@ -49,7 +50,10 @@ func (c folderChoice) check(folder string) error {
 	if err != nil {
 		return err
 	}
-	return site.Check(folder)
+	if err := site.Check(folder); !errors.Is(err, reads.ErrSilentSandbox) { // the preflight warns of that
+		return err
+	}
+	return nil
 }
 
 // checkReply is check for a study that may have been approved already. Its folder can then be corrected until it starts, and later only

@@ -112,7 +112,9 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	}
 	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j), describeEqualRows(j))
 
-	folderChoice{j.Place, p.Spec}.describe(&shown.Provenance)
+	folder := folderChoice{j.Place, p.Spec}
+	folder.describe(&shown.Provenance)
+	s.preflights.describe(folder, shown)
 	patients := shown.describeTable(ctx, j)
 	if shown.State != proposal.Running { // its page is read every second, and a model can be large
 		shown.Provenance.Start = describeStart(e)

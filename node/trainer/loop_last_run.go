@@ -12,11 +12,12 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/model/curve"
 	"consilium/internal/node/lastrun"
+	"consilium/node/internal/outage"
 )
 
 // Conclude runs a script whose loop consilium.fit has replaced once more, and lets fit return with the result of a finished training.
 // What the script writes and prints is kept in Config.Keep: see package lastrun. A failure of the script leaves the result as it is,
-// and is recorded as a remark. For any other program or state, Conclude does nothing.
+// and is recorded as a remark, unless it has not even started. For any other program or state, Conclude does nothing.
 func (t *Trainer) Conclude(final []byte) error {
 	course, err := t.Course(final)
 	if err != nil || t.Loop == nil || t.Validate || t.Helps() || t.cfg.Keep == "" || course.End == curve.Running {
@@ -29,7 +30,7 @@ func (t *Trainer) Conclude(final []byte) error {
 	defer cancel()
 
 	s, _ := t.decodeState(final) // Course has decoded it
-	if err = t.runToEnd(ctx, course, t.historyOf(s, course)); err != nil && t.ctx.Err() == nil {
+	if err = t.runToEnd(ctx, course, t.historyOf(s, course)); err != nil && t.ctx.Err() == nil && !errors.Is(err, outage.ErrNotStarted) {
 		t.remark(curve.TopicLastRun, fmt.Sprintf("The script's last run failed: %v. The study's model is not affected.", err))
 	}
 	return err

@@ -152,8 +152,8 @@ func sandboxObstacle(socket, diagnosis string) error {
 		return nil
 	}
 
-	_, err := readiness.Ask(socket) // a service manager accepts the connection even if it cannot start Serve
-	return err
+	// A service manager accepts the connection even if it cannot start Serve, and a last run ends before its diagnosis is written.
+	return errors.Join(readiness.Check(socketPrefix+socket, nil)...)
 }
 
 // receivePipe reads the first byte of a socket, and the pipe that the node has attached to it. If there is none, it reads nothing

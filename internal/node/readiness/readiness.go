@@ -1,4 +1,5 @@
-// Package readiness finds out what would keep a hospital's training program from starting, and says how to mend it.
+// Package readiness finds out what would keep a hospital's training program from starting, and says how to mend it. None of that is a
+// reason to refuse an approval, since the study waits until an administrator has done so.
 package readiness
 
 import (
@@ -7,8 +8,16 @@ import (
 	"io/fs"
 	"os/exec"
 	"path/filepath"
+	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/internal/node/reads"
+)
+
+// The remedies that a warning shares with the error of a launch.
+const (
+	MoreRoom         = "make room on the disk of its /tmp, or list the folder under archives in config.toml (docs/reference/script-data.md)"
+	OtherInterpreter = "install the interpreter below /usr or /opt, or name another with `systemctl edit consilium-program@.service`"
 )
 
 // NoInterpreter returns the error for an interpreter that the node cannot start.
@@ -35,8 +44,47 @@ func commandOf(err error) string {
 	return ""
 }
 
-// The remedies for a sandbox that cannot start a program.
-const (
-	MoreRoom         = "make room on the disk of its /tmp, or let it read the folder in place (docs/reference/programs.md)"
-	OtherInterpreter = "install the interpreter below /usr or /opt, or name another with `systemctl edit consilium-program@.service`"
-)
+// Check returns the obstacles to a launch with the setting program. folder is nil if the program reads none, or none is known yet.
+func Check(program string, folder *reads.Survey) (obstacles []error) {
+	if err := checkLauncher(program, folder); err != nil {
+		obstacles = append(obstacles, err)
+	}
+	if folder != nil && folder.Unreadable > 0 { // their names may be patients'
+		obstacles = append(obstacles, fmt.Errorf("%s in %s cannot be read: give the node's account permission. "+
+			"Under that account, `find ! -readable` lists such files", words.Count(folder.Unreadable, "file"), words.Printable(folder.Folder)))
+	}
+	return obstacles
+}
+
+func checkLauncher(program string, folder *reads.Survey) error {
+	command := words.SplitCommand(program)
+	if len(command) == 0 {
+		return nil
+	}
+	socket, isSandbox := strings.CutPrefix(strings.Join(command, " "), "unix:")
+	if !isSandbox {
+		return findInterpreter(command[0])
+	}
+
+	answer, err := ask(socket)
+	switch {
+	case err != nil:
+		return err
+	case answer.Missing != "":
+		return fmt.Errorf("the sandbox does not find its interpreter %s: %s", words.Printable(answer.Missing), OtherInterpreter)
+	case folder != nil && !folder.InPlace && answer.Room >= 0 && folder.Bytes > answer.Room:
+		return fmt.Errorf("the sandbox needs a copy of %s with %s, and has room for only %s: %s", words.Printable(folder.Folder),
+			words.Bytes(folder.Bytes), words.Bytes(answer.Room), MoreRoom)
+	}
+	return nil
+}
+
+func findInterpreter(name string) error {
+	if strings.Contains(name, "/") && !filepath.IsAbs(name) { // it is relative to the program's folder, which does not exist yet
+		return nil
+	}
+	if _, err := exec.LookPath(name); err != nil {
+		return NoInterpreter(err)
+	}
+	return nil
+}

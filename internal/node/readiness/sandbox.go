@@ -20,14 +20,14 @@ const (
 	maxAnswer  = 4 << 10
 )
 
-// Sandbox is what a sandbox says of itself.
-type Sandbox struct {
+// sandbox is what a sandbox says of itself.
+type sandbox struct {
 	Missing string `json:"missing,omitempty"` // its interpreter, if it cannot find that
 	Room    int64  `json:"room"`              // free bytes for a program's files and data; -1 if unknown
 }
 
-// Ask puts the question to the sandbox behind a socket.
-func Ask(socket string) (s Sandbox, err error) {
+// ask puts the question to the sandbox behind a socket.
+func ask(socket string) (s sandbox, err error) {
 	conn, err := net.DialTimeout("unix", socket, answerWait)
 	if err != nil {
 		return s, Off(err)
@@ -50,9 +50,9 @@ func Off(err error) error {
 	return fmt.Errorf("the sandbox cannot be reached (%w): switch it on with `systemctl enable --now consilium-program.socket`", err)
 }
 
-// Answer is the sandbox's side of Ask. folder is where it runs programs, and need not exist yet.
+// Answer is the sandbox's side of Check. folder is where it runs programs, and need not exist yet.
 func Answer(w io.Writer, interpreter, folder string) error {
-	s := Sandbox{Room: room(folder)}
+	s := sandbox{Room: room(folder)}
 	if _, err := exec.LookPath(interpreter); err != nil {
 		s.Missing = interpreter
 	}

@@ -32,6 +32,9 @@ const (
 	startSandbox = "the administrator has to start consilium-program.socket, with the same release as the node"
 )
 
+// ErrSilentSandbox matches the error of CheckHidden if the sandbox is off. Every launch asks it again.
+var ErrSilentSandbox = errors.New("the sandbox does not say")
+
 func socketOf(command []string) (socket string, isSandbox bool) {
 	return strings.CutPrefix(strings.Join(command, " "), "unix:")
 }
@@ -46,7 +49,7 @@ func CheckHidden(command []string, folder string) error {
 	answer, err := probe(socket, folder)
 	switch {
 	case err != nil:
-		return fmt.Errorf("the sandbox does not say whether it hides %s from other studies (%w): %s", folder, err, startSandbox)
+		return fmt.Errorf("%w whether it hides %s from other studies (%w): %s", ErrSilentSandbox, folder, err, startSandbox)
 	case answer != hidden:
 		return fmt.Errorf("the sandbox shows %s to the programs of all studies. The administrator can move the folder out of /usr and /opt, "+
 			"or take it out of BindReadOnlyPaths of consilium-program@.service: the node sends it to this study's program itself. "+

@@ -80,11 +80,11 @@ func NewDoctor(a *cli.App) *cobra.Command {
 		Use:   "doctor",
 		Short: "Diagnose connections, clock, disk and settings",
 		Args:  cli.NoArgs,
-		Long: "Reports whether each member is reachable and, if not, why. It also checks the clock, the disk and\n" +
-			"the limit on open files, and lists every setting with its origin. If the node is running, it also\n" +
-			"reports a stalled study and any error that keeps this hospital from computing its part. The exit\n" +
-			"code is 0 if all is well, 2 if a hospital is unreachable, 4 for an invalid file, and 1 for any other\n" +
-			"problem.",
+		Long: "Reports whether each member is reachable and, if not, why. It also checks the clock, the disk, the\n" +
+			"limit on open files and whether programs can start, and lists every setting with its origin. If the\n" +
+			"node is running, it also reports a stalled study and any error that keeps this hospital from\n" +
+			"computing its part. The exit code is 0 if all is well, 2 if a hospital is unreachable, 4 for an\n" +
+			"invalid file, and 1 for any other problem.",
 		Example: "  hospital-node doctor --home north",
 		RunE: a.Reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			f.given = cmd.Flags()
@@ -164,6 +164,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	self, _ := members.Find(id.Public())
 	r.examineMachine(f.home, node.CheckHome(f.home, members, self))
 	r.examineShare(f.home, members, self)
+	r.examinePrograms(f.home, home, members)
 
 	s, err := node.Look(ctx, f.home, node.Options{Roster: members})
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/node/health"
 	"consilium/node"
+	"consilium/node/nodetest"
 )
 
 func TestDoctorComparesClocks(t *testing.T) {
@@ -64,5 +65,22 @@ func TestFailingUpdatesAreAProblem(t *testing.T) {
 	s := node.Status{Updated: time.Now(), Health: &health.Report{Study: "pilot", NoUpdateSince: time.Now()}}
 	if got := strings.Join(problemsOf(s), "\n"); !strings.Contains(got, "cannot compute its updates for study pilot") {
 		t.Errorf("got the problems %q, want one about the updates", got)
+	}
+}
+
+func TestDoctorReportsWhatKeepsProgramsFromStarting(t *testing.T) {
+	members := nodetest.Honest(t, 3).Roster
+	for program, want := range map[string][2]int{ // problems and notes
+		"":                     {0, 0},
+		"sh":                   {0, 0},
+		"no-such-python":       {0, 1}, // the node may have another PATH
+		"/no/such/python3":     {1, 0},
+		"unix:/no/such/socket": {1, 0},
+	} {
+		r := &doctorReport{}
+		r.examinePrograms(t.TempDir(), node.Settings{Program: program}, members)
+		if got := [2]int{len(r.Problems), len(r.Notes)}; got != want {
+			t.Errorf("%q has the problems %q and the notes %q, want %v", program, r.Problems, r.Notes, want)
+		}
 	}
 }

@@ -49,6 +49,16 @@ func (f *Flags) WarnOfReach(a *cli.App, p catalogue.Provenance) {
 	}
 }
 
+// reportReadiness gives the size of the folder that an approval has named, and warns of what would keep the program from starting.
+func reportReadiness(a *cli.App, p catalogue.Provenance) {
+	if p.FolderSize != "" {
+		a.Progressf("%s", p.FolderSize)
+	}
+	for _, obstacle := range p.Obstacles {
+		a.Warnf("The program cannot start here yet. %s", obstacle)
+	}
+}
+
 // howToApproveShown is howToApprove, with the flag for a folder if the study needs one.
 func howToApproveShown(shown *service.Shown) string {
 	if shown.Provenance.ReadsAt == "" || shown.Mine != "" || shown.State.Closed() {

@@ -46,6 +46,7 @@ func ProposeOnce(ctx context.Context, a *cli.App, f *Flags, files map[string][]b
 
 // ReportProposal prints the node's answer to a proposal. It says even with --quiet if that is a stored study.
 func ReportProposal(a *cli.App, shown *service.Shown) *Report {
+	reportReadiness(a, shown.Provenance)
 	a.TakeNamesakes(&shown.Listed)
 	r := &Report{Listed: shown.Listed, Text: shown.Text, Proposed: new(!shown.Known), Changes: shown.Provenance.Changes}
 	if a.Remote {

@@ -273,9 +273,10 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		return nil, err
 	}
 
-	if settings, _ := node.ReadSettings(f.Home); f.folder != "" || len(settings.Archives) > 0 { // showing a study reads its table
+	if settings, _ := node.ReadSettings(f.Home); settings.Program != "" && listed.Trains { // showing a study reads its table
 		if shown, err := client.Show(ctx, listed.Hash, ""); err == nil { // the approval stands in any case
 			f.WarnOfReach(a, shown.Provenance)
+			reportReadiness(a, shown.Provenance)
 		}
 	}
 	if listed.State == proposal.Asked { // Now then names only those who have not decided

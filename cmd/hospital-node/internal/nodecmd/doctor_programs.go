@@ -1,0 +1,65 @@
+package nodecmd
+
+import (
+	"errors"
+	"fmt"
+	"os/exec"
+	"slices"
+
+	"consilium/internal/base/words"
+	"consilium/internal/node/noticelog"
+	"consilium/internal/node/readiness"
+	"consilium/internal/node/reads"
+	"consilium/node"
+	"consilium/node/proposal"
+	"consilium/node/roster"
+)
+
+// examinePrograms reports what would keep a training program from starting, in general and on the folders of the open studies.
+func (r *doctorReport) examinePrograms(home string, settings node.Settings, members *roster.Roster) {
+	if settings.Program == "" {
+		return
+	}
+	r.addObstacles(readiness.Check(settings.Program, nil))
+
+	book, err := noticelog.Read(home, members.Settled())
+	if err != nil { // the node reports damaged notices
+		return
+	}
+	site := reads.NewSite(home, settings.Program, settings.Archives)
+	for _, study := range book.Studies() {
+		folder, _ := reads.Granted(node.StudyDir(home, study.Hash)) // the study reports that when it starts
+		switch {
+		case folder == "" || study.State().Closed():
+		case site.InPlace(folder): // an archive may take hours to walk
+			r.Notes = append(r.Notes, fmt.Sprintf("Study %s reads %s in place.", study.Name, words.Printable(folder)))
+		default:
+			r.examineFolder(study, site, folder, settings.Program)
+		}
+	}
+}
+
+func (r *doctorReport) examineFolder(study *proposal.Study, site reads.Site, folder, program string) {
+	found, err := site.Survey(folder)
+	if err != nil {
+		r.addObstacles([]error{err})
+		return
+	}
+
+	r.Notes = append(r.Notes, fmt.Sprintf("The folder of study %s: %s", study.Name, found))
+	if study.State() == proposal.Running { // its copy takes up the room, and the node reports if that has not fitted
+		program = ""
+	}
+	r.addObstacles(readiness.Check(program, found))
+}
+
+func (r *doctorReport) addObstacles(obstacles []error) {
+	for _, obstacle := range obstacles {
+		switch text := obstacle.Error(); {
+		case errors.Is(obstacle, exec.ErrNotFound): // a service manager may give the node another PATH
+			r.Notes = words.Add(r.Notes, "With the PATH of this command, "+text+".")
+		case !slices.Contains(r.Problems, text):
+			r.Problems = append(r.Problems, text)
+		}
+	}
+}

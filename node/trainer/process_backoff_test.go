@@ -1,0 +1,92 @@
+package trainer
+
+import (
+	"errors"
+	"io"
+	"net"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/internal/outage"
+)
+
+func TestOnlyAProgramThatHasNotStartedIsAwaitedBeforeItsFirstSum(t *testing.T) {
+	long.SkipIfShort(t)
+
+	t.Setenv("SERVE_WITH", "/no/such/python3")
+	withoutInterpreter, _, _ := serviceManager(t)
+
+	for _, c := range []struct {
+		command []string
+		want    string // "" if it is no outage
+	}{
+		{[]string{"/no/such/python3"}, "correct program in config.toml"},
+		{[]string{"env", "/no/such/python3"}, "exit status 127"},
+		{[]string{"unix:/no/such/socket"}, "systemctl enable"},
+		{[]string{hangUp(t)}, "does not answer"},
+		{[]string{withoutInterpreter}, "install the interpreter"},
+		{[]string{"false"}, ""},
+	} {
+		h := start(t, planOf(t, Plan{}), "a1", nil)
+		state, err := h.Start()
+		require.NoError(t, err)
+		h.Close()
+
+		h = start(t, planOf(t, Plan{}), "a1", func(cfg *Config) {
+			cfg.Command = c.command
+			cfg.Log = io.Discard
+		})
+		for attempt := range failuresBeforePause + 1 { // the last may fall into the pause
+			_, err = h.Update(state)
+			cause, isOutage := errors.AsType[*outage.Error](err)
+			if err == nil || isOutage != (c.want != "") || !strings.Contains(err.Error(), c.want) {
+				t.Fatalf("%v, attempt %d: got %v, an outage: %t; want %q", c.command, attempt, err, isOutage, c.want)
+			}
+			if isOutage {
+				cause.IsHeld.Store(true)
+			}
+		}
+		if rounds, _ := h.Failing(); c.want != "" && rounds != 1 {
+			t.Errorf("%v: the attempts of one round count as %d rounds", c.command, rounds)
+		}
+	}
+}
+
+// hangUp returns the command for a socket whose service manager cannot start the sandbox.
+func hangUp(t *testing.T) string {
+	dir, err := os.MkdirTemp("/tmp", "manager") // t.TempDir may be too long for a socket
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = os.RemoveAll(dir) })
+	listener, err := net.Listen("unix", filepath.Join(dir, "s"))
+	require.NoError(t, err)
+	t.Cleanup(func() { _ = listener.Close() })
+
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			_ = conn.Close()
+		}
+	}()
+	return socketPrefix + listener.Addr().String()
+}
+
+func TestACrashIsAwaitedOnceASumHasHadTheProgramsAnswers(t *testing.T) {
+	for _, c := range []struct {
+		plan *Plan
+		from int // the first step in which it is
+	}{
+		{&Plan{}, 1},
+		{&Plan{Settings: Settings{Validate: true}}, 2},
+	} {
+		for step := range 3 {
+			s := state{head: make([]byte, 8*headMetrics)}
+			s.setHead(headStep, uint64(step))
+			if got := c.plan.isProvenBy(s); got != (step >= c.from) {
+				t.Errorf("validate = %t, step %d: got %t", c.plan.Validate, step, got)
+			}
+		}
+	}
+}
