@@ -1,8 +1,10 @@
 package daemon
 
 import (
+	"path/filepath"
 	"testing"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
@@ -37,12 +39,6 @@ func TestPlansThatHaveFailed(t *testing.T) {
 				"restart/h3/696586 import/h3/617166 restart/h3/268079 back-up/h4/658638 repeat/h4/140438 cut-power/h4/750430 " +
 				"cut-power/h1/854921", "",
 		},
-		{
-			"a power cut zeroes the last line of used.jsonl", 170053,
-			"open/h1/179331 fill-disk/h3/594652 cut-line/h3/683336 back-up/h3/141874 cut-line/h3/635199 cancel-removal/h3/56726 " +
-				"cut-line/h3/200082 import/h3/569762 repeat/h3/518650 back-up/h3/990262 back-up/h3/993902 cut-power/h3/238617 " +
-				"leave/h3/623843 cut-power/h3/682382", "",
-		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			p, err := parsePlan(c.events)
@@ -54,5 +50,22 @@ func TestPlansThatHaveFailed(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+// The search met this with the seed 170053.
+func TestAPowerCutZeroesTheLastLineOfUsedPatients(t *testing.T) {
+	long.SkipIfShort(t)
+
+	d := newDesk(t)
+	d.play(t, four, 1, func(s *schedule) {
+		s.run(s.members, "pilot", question)
+		h := s.remaining[2]
+		s.cutPower(h)
+		require.NoError(s.t, durable.AppendFile(filepath.Join(h.dir, "used.jsonl"), append(make([]byte, 80), '\n'), durable.Flush))
+		s.settle()
+	})
+	if d.tally.excused[tornLastLine] != 1 {
+		t.Errorf("the search has not needed the excuse %q", tornLastLine)
 	}
 }
