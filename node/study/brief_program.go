@@ -124,6 +124,9 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	if plan.Classes > 0 {
 		b.Seen = append(b.Seen, "How many test patients of each class get each prediction, where they are at least ten.")
 	}
+	if plan.JointNorms != nil && plan.SumsGradients() && !plan.Validate {
+		b.Seen = append(b.Seen, "For the model's BatchNorm layers: the averages of their values, and how much the hospitals differ in these.")
+	}
 	if plan.AutoNorm() {
 		b.Seen = append(b.Seen, "How large the hospitals' changes to the model are on average, and how many were cut back.")
 	}
@@ -142,6 +145,9 @@ func (s *Study) briefPreparation(plan *trainer.Plan, b *Brief) {
 	needs := []string{fmt.Sprintf("About %s of memory for the node, and more for the program.", words.Bytes(footprint.Memory(plan.Bundle)))}
 	if plan.HashedValues > 0 {
 		needs = append(needs, "The model's frozen weights, which do not come with the study. Ask the proposer where the program expects them.")
+	}
+	if plan.JointNorms != nil && plan.SumsGradients() && !plan.Validate {
+		needs = append(needs, "If the program runs in a container: version 0.16.0 or later of the Python package consilium there.")
 	}
 	b.Exact = append(b.Exact, Fact{"Needs", needs})
 

@@ -112,7 +112,7 @@ func reinspect(ctx context.Context, cfg Config, b *Bundle, s Start) error {
 	if err := cmp.Or(b.options.Scalers.compare(model.Scalers.names()), b.compareFrozen(model), b.compareShapes(model)); err != nil {
 		return fmt.Errorf("the program: %w", err)
 	}
-	return b.takeModel(model, s.Seed)
+	return b.takeModel(model, s)
 }
 
 // compareShapes refuses a model that lacks a packed tensor, or has it in another shape. It is less strict than matches, because

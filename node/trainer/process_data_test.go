@@ -35,7 +35,7 @@ func TestEveryLaunchFindsItsOwnRowsInTheFile(t *testing.T) {
 		cfg.Rows = fmt.Appendf(nil, "age\n5%d\n", i)
 		p, model, err := cfg.handshake(t.Context(), b, Start{})
 		require.NoError(t, err)
-		require.NoError(t, b.takeModel(model, 0)) // a sandbox takes only a complete bundle
+		require.NoError(t, b.takeModel(model, Start{})) // a sandbox takes only a complete bundle
 		p.kill()
 		<-p.exited
 

@@ -53,6 +53,9 @@ type Report struct {
 	// AUC has the limits of each joint AUC.
 	AUC []AUC `json:"auc,omitempty"`
 
+	// JointNorms is set if the model's BatchNorm layers could normalise by the statistics of all hospitals.
+	JointNorms *JointNorms `json:"joint_norms,omitempty"`
+
 	// Warnings are sentences on why the model may be worse than it should be.
 	Warnings []string `json:"warnings,omitempty"`
 	// Flaws are the gravest of these warnings, which a sweep repeats. Unjudged is the one that says that none could be looked for.

@@ -94,10 +94,11 @@ func writeTable(b *strings.Builder, caption string, rows [][]string) {
 
 // summary says how far the training came, and which model is its result.
 func (r Report) summary() []string {
+	sentences := append(r.outcome(), r.JointNorms.describe()...)
 	if r.Caution != "" {
-		return append(r.outcome(), r.Caution)
+		return append(sentences, r.Caution)
 	}
-	return r.outcome()
+	return sentences
 }
 
 func (r Report) outcome() []string {

@@ -1,18 +1,19 @@
 """Finds out, while a program is packed, whether its BatchNorm layers can normalise jointly."""
+import contextlib
 from typing import Any, Optional
 
 import torch
 
 from .._fit.joint_norm import JointNorms
 from .._fit.learner import Learner
-from .._model import groupnorm
+from .._model import groupnorm, state
 from .pooling import describe_batch_norm, trial_batch
 
 MAX_LAYERS = 2000
 
 
 def offer_joint_norms(learner: Learner) -> Optional[dict[str, Any]]:
-    """The table [joint_norms] of program.toml, or None. It may change the model's buffers."""
+    """The table [joint_norms] of program.toml, or None."""
     layers = learner.batch_norms()
     if not 0 < len(layers) <= MAX_LAYERS or not len(learner.learn) or "own" in learner.kinds.values():
         return None
@@ -20,14 +21,11 @@ def offer_joint_norms(learner: Learner) -> Optional[dict[str, Any]]:
         return None
 
     norms = JointNorms(layers)
-    try:
-        if not _takes_joint_step(learner, norms, layers):
-            return None
-    except Exception:  # as for a gradient penalty; the other checks report a step that fails by itself
-        return None
-    finally:
-        learner.zero_grad()
-    return dict(channels=norms.channels, otherwise=describe_batch_norm(layers))
+    is_served = False
+    with state.unchanged(learner.model), contextlib.suppress(Exception):  # as for a gradient penalty
+        is_served = _takes_joint_step(learner, norms, layers)
+    learner.zero_grad()
+    return dict(channels=norms.channels, otherwise=describe_batch_norm(layers)) if is_served else None
 
 
 def _takes_joint_step(learner: Learner, norms: JointNorms, layers: list[Any]) -> bool:

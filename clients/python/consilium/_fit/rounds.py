@@ -112,7 +112,10 @@ def _train(learner: Learner, task: Task, joint: dict[str, np.ndarray]) -> tuple[
     if not settings.get("gradient"):
         raise SystemExit(OLD_NODE)
 
-    totals = learner.backward(share, task.entropy)
+    if len(task.norms):
+        totals = learner.backward_jointly(share, task.entropy, task.number, task.norms)
+    else:
+        totals = learner.backward(share, task.entropy)
     learner.step_own(settings["rate"])
     arrays = state.trained(learner.model, joint)
     for name, value in state.tensors(learner.model).items():

@@ -64,6 +64,10 @@ class Task:
         self._tensors, self._body, self._scored, self._classes = tensors, body, scored, classes
         self._replaced = self._replace_fixed() if head.get("fixed") else {}
 
+        # The joint averages of consilium.fit's BatchNorm layers follow the tensors. They go back with the answer, changed or not.
+        count, offset = head.get("norms", 0), 4 * sum(math.prod(t.shape) for t in tensors if t.kind != "fixed")
+        self.norms = np.frombuffer(body, "<f4", count, offset).copy() if count else np.zeros(0, "<f4")
+
     def _replace_fixed(self) -> dict[str, np.ndarray]:
         """Takes the study's fixed tensors from the end of the frame, and returns those that the program had made otherwise."""
         fixed = [t for t in self._tensors if t.fixed and not t.fixed.hashed]
@@ -116,6 +120,10 @@ class Task:
                     fields["denominators"] = {**fields.get("denominators", {}), "accuracy": float(known.mean())}
             else:
                 metrics["auc"] = auc(scores, labels)  # of this hospital; the node computes the joint one from the scores
+
+        if len(self.norms):
+            values.append(self.norms)
+            fields["norms"] = len(self.norms)
 
         numbers = {name: float(value) for name, value in metrics.items() if value is not None}
         for name, number in numbers.items():

@@ -29,13 +29,14 @@ type program struct {
 	rows, columns int
 	isFit         bool // it stands for consilium.fit, and so can train with [privacy] or a rank
 	isScript      bool // it brings its own loop and a scaler, and has a last run
+	hasNorms      bool // it has a BatchNorm layer of one channel
 }
 
 var programs = []program{
 	{name: "loop", rows: 2, columns: 2},
 	{name: "fit", rows: 4, columns: 4, isFit: true},
-	{name: "large", rows: 64, columns: 130, isFit: true}, // enough values for hybrid rounds, a rank and 8 bits
-	{name: "script", rows: 2, columns: 2, isFit: true, isScript: true},
+	{name: "large", rows: 64, columns: 130, isFit: true, hasNorms: true}, // enough values for hybrid rounds, a rank and 8 bits
+	{name: "script", rows: 2, columns: 2, isFit: true, isScript: true, hasNorms: true},
 }
 
 const scriptFields = `,"loop":{"epochs":2,"batch":100,"optimiser":"nesterov","momentum":0.5,"groups":[{"tensors":["w"],"rates":[1,0.5]}]},` +
@@ -109,6 +110,7 @@ func servePrograms(t *testing.T) *sandbox {
 
 // request has the fields that programs read of a node's frames.
 type request struct {
+	Norms    int
 	Type     string
 	Hospital string
 	Bytes    int
@@ -188,6 +190,9 @@ func (p program) announce(out io.Writer) {
 	if p.isScript {
 		fields += scriptFields
 	}
+	if p.hasNorms {
+		fields += `,"joint_norms":{"channels":[1],"otherwise":"The model has BatchNorm."}`
+	}
 	reply(out, fields, p.untrained())
 }
 
@@ -208,7 +213,9 @@ func (p program) update(out io.Writer, r request, hospital int) {
 	for i := 0; i < len(r.body); i += 4 {
 		value := float64(math.Float32frombits(binary.LittleEndian.Uint32(r.body[i:])))
 		gap := 1 + math.Sin(float64(i+hospital))/4 - value
-		loss += gap * gap / float64(p.rows*p.columns)
+		if i < len(r.body)-4*r.Norms { // the averages move like the weights, but are no part of the loss
+			loss += gap * gap / float64(p.rows*p.columns)
+		}
 		model = binary.LittleEndian.AppendUint32(model, math.Float32bits(float32(value+gap/8)))
 	}
 
@@ -217,7 +224,7 @@ func (p program) update(out io.Writer, r request, hospital int) {
 		model = nil
 		examples = 0
 	}
-	reply(out, fmt.Sprintf(`%s,"examples":%d,"tested":12,"metrics":{"loss":%v}`, fields, examples, loss), model)
+	reply(out, fmt.Sprintf(`%s,"examples":%d,"tested":12,"norms":%d,"metrics":{"loss":%v}`, fields, examples, r.Norms, loss), model)
 }
 
 // pack returns the program as `program check` would write it.

@@ -1,0 +1,52 @@
+package service
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"consilium/internal/test/require"
+	"consilium/node/proposal"
+	"consilium/node/trainer"
+)
+
+func TestBatchNormStaysLocalBesideAMemberOn0150(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		const joint = "[joint_norms]\nchannels = [4]\notherwise = 'It has BatchNorm.'\n"
+		f := newFederation(t, 3)
+		client := NewClient(f.Homes[0])
+		propose := func(name, keys string) (*Shown, error) {
+			text := fmt.Sprintf("name = %q\n[program]\nfile = 'p.toml'\n", name)
+			pack := "method = 'fit'\n" + keys + "[[tensor]]\nname = 'w'\ndtype = 'F32'\n[[file]]\nname = 'a.py'\ntext = ''\n"
+			files := map[string][]byte{proposal.StudyFile: []byte(text), "p.toml": []byte(pack)}
+			return client.Propose(t.Context(), Wanted{Files: files, Draft: true})
+		}
+		expect := func(name string, isJoint bool) {
+			shown, err := propose(name, joint)
+			require.NoError(t, err)
+			files, err := client.Files(t.Context(), name)
+			require.NoError(t, err)
+			b, err := trainer.ParseBundle(files["p.toml"])
+			require.NoError(t, err)
+
+			isSaid := strings.Contains(shown.Text, "a version before 0.16.0")
+			if (b.JointNorms != nil) != isJoint || slices.Contains(b.Faults, "It has BatchNorm.") == isJoint || isSaid == isJoint {
+				t.Errorf("%s: want joint %v, got the pack\n%s\nand the text\n%s", name, isJoint, files["p.toml"], shown.Text)
+			}
+		}
+		expect("current", true)
+
+		time.Sleep(time.Second)
+		f.end(2)
+		f.announce(0, 2, "0.15.0")
+		expect("mixed", false)
+		if _, err := propose("local", "local_norm = true\n"); err == nil || !strings.Contains(err.Error(), `does not know norm="local"`) {
+			t.Errorf("a proposal with that argument gives %v, want the older member's name", err)
+		}
+	})
+}

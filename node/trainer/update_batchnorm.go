@@ -1,0 +1,157 @@
+package trainer
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/BurntSushi/toml"
+
+	"consilium/internal/base/words"
+	"consilium/internal/model/batchnorm"
+	"consilium/internal/model/curve"
+	"consilium/protocol"
+)
+
+// The joint averages of BatchNorm layers are summed like running statistics, but are no tensors of the model. So the model's file, its
+// first values and their hash are the same with and without them, and a node can take them out of a pack.
+
+// sectionNorms has those averages, as float32. They begin at zero.
+const sectionNorms = "joint norms"
+
+// takeJointNorms records the layers that a program has offered, in place of its warning about them. A saved run gets none, and neither
+// does a program that was packed without them.
+func (b *Bundle) takeJointNorms(offered *batchnorm.Layers, s Start) {
+	wasPackedWithout := b.Untrained != "" && b.JointNorms == nil
+	if offered == nil || wasPackedWithout || s.AsRelease0150 || s.AsRelease0140 || s.packsAsEarlier() {
+		b.JointNorms = nil
+		return
+	}
+
+	b.JointNorms = offered
+	isReplaced := func(fault string) bool { return fault == offered.Otherwise }
+	b.Faults = slices.DeleteFunc(b.Faults, isReplaced)
+	b.certainFaults = slices.DeleteFunc(b.certainFaults, isReplaced)
+}
+
+func (b *Bundle) checkJointNorms() error {
+	l := b.JointNorms
+	if l != nil && (!b.Fit() || len(l.Otherwise) > maxFaultLength || words.Printable(l.Otherwise) != l.Otherwise) {
+		return errors.New("[joint_norms] is only for consilium.fit, and needs a short, printable warning: run `hospital-node program check` again")
+	}
+	return l.Check()
+}
+
+func (b *Bundle) encodeJointNorms(out *bytes.Buffer) {
+	if b.JointNorms == nil {
+		return
+	}
+	out.WriteString("\n[joint_norms]\n")
+	_ = toml.NewEncoder(out).Encode(b.JointNorms) // it has only numbers and text
+}
+
+// normalisesJointly reports whether the rounds have joint averages. After local steps these would be too old.
+func (p *Plan) normalisesJointly() bool {
+	return p.JointNorms != nil && p.SumsGradients() && p.Privacy == nil && !p.Validate
+}
+
+// jointAverages returns the averages that a round of training begins with, or nil if the plan has none.
+func (p *Plan) jointAverages(s state) []byte {
+	if !p.normalisesJointly() {
+		return nil
+	}
+	if values := s.section(sectionNorms); len(values) == 4*p.JointNorms.Size() {
+		return values
+	}
+	return make([]byte, 4*p.JointNorms.Size())
+}
+
+// jointAveragesIn returns how many bytes of averages end the body of an update.
+func (p *Plan) jointAveragesIn(a replyHeader, train bool) (int, error) {
+	if !train || !p.normalisesJointly() {
+		return 0, nil
+	}
+	if a.Norms != p.JointNorms.Size() {
+		return 0, errors.New("its library is older than 0.16.0, and would not normalise BatchNorm jointly as the other hospitals' do: " +
+			"install the library of this node where the program runs")
+	}
+	return 4 * a.Norms, nil
+}
+
+func checkJointAverages(values []byte) error {
+	return checkValues([]Tensor{{Name: "the averages of BatchNorm", Shape: []int{len(values) / 4}}}, values)
+}
+
+// jointNormsBlock sums the changes of the averages, each weighted by its hospital's examples.
+func (p *Plan) jointNormsBlock(s state) block {
+	if !p.normalisesJointly() {
+		return block{}
+	}
+
+	statistic := Tensor{DType: "F32", Kind: kindStatistic}
+	before := p.jointAverages(s)
+	return block{
+		length: 2 * p.JointNorms.Size(),
+		encode: func(t *update, v protocol.Vector) error {
+			share := float64(t.examples) / float64(s.examples())
+			dither := rand.NewChaCha8([32]byte(derive(t.roundingSeed, "dither of the norms %d", s.step())))
+			at := 0
+			for _, size := range p.JointNorms.Sizes() {
+				// As a tensor is, a layer beyond the range is scaled down as a whole.
+				change := delta{before[4*at:][:4*size], t.norms[4*at:][:4*size]}
+				scale := min(share/p.rangeOf(statistic), 1/change.largest()) * p.limitOf(statistic)
+				roundWordPairs(v[2*at:], change, scale, dither)
+				at += size
+			}
+			return nil
+		},
+		apply: func(next state, sum protocol.Vector) error {
+			changes := make([]float64, len(sum)/2)
+			exactMean(statistic, sum, p.fixedPointUnit(s, next, statistic))(changes, 0)
+
+			after := make([]byte, len(before))
+			for i, change := range changes {
+				putFloat(after, i, float32At(before, i)+change)
+			}
+			next.setSection(sectionNorms, after)
+			return nil
+		},
+	}
+}
+
+// countJointNorms returns how many layers have become joint up to a state, or nil if none could.
+func (p *Plan) countJointNorms(s state) *curve.JointNorms {
+	values := p.jointAverages(s)
+	if values == nil {
+		return nil
+	}
+	joint := p.JointNorms.CountJoint(func(i int) float64 { return float32At(values, i) })
+	return &curve.JointNorms{Joint: joint, Layers: len(p.JointNorms.Channels)}
+}
+
+// warnOfBatchNorm warns of layers that cannot be joint in this study, or hardly in a training of so many rounds, if these are known.
+func (p *Plan) warnOfBatchNorm(rounds int) []string {
+	switch {
+	case p.JointNorms == nil || p.Validate:
+	case !p.normalisesJointly():
+		return []string{p.JointNorms.Otherwise}
+	case rounds > 0 && rounds < batchnorm.MinRounds:
+		return []string{fmt.Sprintf("The model has BatchNorm, whose joint statistics need about %d rounds, and the training has %d.",
+			batchnorm.MinRounds, rounds), "Where the hospitals' patients differ, the model can be much worse than the pooled one."}
+	}
+	return nil
+}
+
+// warnOfShortAverages is warnOfBatchNorm for a number of rounds that only the training shows, from the count or from an early stop.
+func (p *Plan) warnOfShortAverages(s state) []string {
+	switch {
+	case p.warnOfBatchNorm(p.Rounds) != nil:
+	case s.sectionInt(sectionStopped) == 1:
+		return p.warnOfBatchNorm(min(s.modelRound(), p.rounds(s)))
+	case s.step() > 0:
+		return p.warnOfBatchNorm(p.rounds(s))
+	}
+	return nil
+}
