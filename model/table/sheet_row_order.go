@@ -28,8 +28,9 @@ func (o *loader) reportFallingDate() {
 			taken, other = "oldest", rowFirst
 		}
 		o.report.add(Finding{
-			Message: fmt.Sprintf("the date %s falls from row to row in most patients, so row = %q takes their %s row", s.names[column], p.which, taken),
-			Hint:    fmt.Sprintf("if you mean the other end, write row = %q", other),
+			Message: fmt.Sprintf("the date %s falls from row to row in most patients, so row = %q takes their %s row",
+				s.names[column], p.which, taken),
+			Hint: fmt.Sprintf("if you mean the other end, write row = %q", other),
 		})
 		return
 	}

@@ -167,8 +167,9 @@ func (l Last) checkRanges(e Export, inherited Choice, chosen, other table.Mappin
 		return nil
 	}
 
-	return &AmbiguousError{l.pathOf(inherited), fmt.Sprintf("the units of %s are unclear: %s of its %s fit the model's range of %s only %s %s "+
-		"of the last import", chosen.Source(), words.Thousands(rows), words.Count(own.Rows, "row"), words.And(variables), preposition, describe(l.Name))}
+	path := l.pathOf(inherited)
+	return &AmbiguousError{path, fmt.Sprintf("the units of %s are unclear: %s of its %s fit the model's range of %s only %s %s of the last "+
+		"import", chosen.Source(), words.Thousands(rows), words.Count(own.Rows, "row"), words.And(variables), preposition, describe(l.Name))}
 }
 
 // findSigns compares the new patients, as unconverted reads them, with the export that m has imported.
