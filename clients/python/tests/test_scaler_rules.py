@@ -43,8 +43,8 @@ class Rules(unittest.TestCase):
     def test_copies_count_once_unless_the_scaler_has_only_flags_and_scores(self):
         dose = np.r_[[27.0], np.zeros(59)]
         repeats = np.where(dose > 0, 9, 1)
-        for x, want in [(np.c_[dose, LABS[:, 0]], 8), (np.c_[dose, LABS[:, 0]][:15], 8), (np.c_[dose / 2], 8),
-                        (np.c_[dose, LABS[:, 1], np.full(60, np.nan)], 8), (np.c_[dose, FLAGS], None)]:
+        for x, want in [(np.c_[dose, LABS[:, 0]], 8), (np.c_[dose, LABS[:, 0]][:15], 8), (np.c_[dose / 10], 8),
+                        (np.c_[dose, LABS[:, 1], np.full(60, np.nan)], 8), (np.c_[dose, FLAGS], None), (np.c_[dose / 2], None)]:
             self.assertEqual(check("copies", x.repeat(repeats[:len(x)], 0))[0], want)
 
     def test_only_a_millionfold_square_beside_varying_rows_dominates(self):

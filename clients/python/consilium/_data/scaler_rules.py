@@ -7,6 +7,7 @@ import numpy as np
 
 MIN_DISTINCT_ROWS = 25  # from which equal rows count as copies
 MIN_SINGLE_ROWS = 10  # that occur only once, likewise
+SCORE_STEP = 0.25  # its multiples may be scores or doses that many patients share, such as 2.5 and 5
 DOMINANCE = 1e6  # of one row's square over the sum of the others'
 MAX_COMPARED = 8  # earlier columns for each column, so that wide scalers do not take quadratic time
 MIN_SHARED_VALUES = 10  # distinct ones, by which two columns are recognised in any order of their rows
@@ -66,7 +67,7 @@ def find_originals(x: np.ndarray) -> np.ndarray:
     rows = np.ascontiguousarray(np.where(np.isnan(x), np.inf, x + 0.0))  # as bytes, NaN and 0 have several forms
     _, first, counts = np.unique(rows.view(f"V{rows.itemsize * rows.shape[1]}"), return_index=True, return_counts=True)
     is_varied = len(first) >= MIN_DISTINCT_ROWS or np.count_nonzero(counts == 1) >= MIN_SINGLE_ROWS
-    is_original = np.full(len(x), not is_varied and np.array_equal(rows, np.round(rows)))
+    is_original = np.full(len(x), not is_varied and np.array_equal(rows / SCORE_STEP, np.round(rows / SCORE_STEP)))
     is_original[first] = True
     return is_original
 
