@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"os/exec"
-	"slices"
 
 	"consilium/internal/base/words"
 	"consilium/internal/node/noticelog"
@@ -53,13 +52,13 @@ func (r *doctorReport) examineFolder(study *proposal.Study, site reads.Site, fol
 	r.addObstacles(readiness.Check(program, found))
 }
 
+// addObstacles adds notes, which leave the exit code alone: a hospital may never train, and a study that is held up is a problem anyway.
 func (r *doctorReport) addObstacles(obstacles []error) {
 	for _, obstacle := range obstacles {
-		switch text := obstacle.Error(); {
-		case errors.Is(obstacle, exec.ErrNotFound): // a service manager may give the node another PATH
-			r.Notes = words.Add(r.Notes, "With the PATH of this command, "+text+".")
-		case !slices.Contains(r.Problems, text):
-			r.Problems = append(r.Problems, text)
+		condition := "A program would not start"
+		if errors.Is(obstacle, exec.ErrNotFound) { // a service manager may give the node another PATH
+			condition += " with the PATH of this command"
 		}
+		r.Notes = words.Add(r.Notes, fmt.Sprintf("%s: %v.", condition, obstacle))
 	}
 }

@@ -74,8 +74,8 @@ func TestDoctorReportsWhatKeepsProgramsFromStarting(t *testing.T) {
 		"":                     {0, 0},
 		"sh":                   {0, 0},
 		"no-such-python":       {0, 1}, // the node may have another PATH
-		"/no/such/python3":     {1, 0},
-		"unix:/no/such/socket": {1, 0},
+		"/no/such/python3":     {0, 1},
+		"unix:/no/such/socket": {0, 1},
 	} {
 		r := &doctorReport{}
 		r.examinePrograms(t.TempDir(), node.Settings{Program: program}, members)
