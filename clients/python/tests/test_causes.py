@@ -39,6 +39,8 @@ class Batches(unittest.TestCase):
         self.assertEqual(update["examples"], 60)
         with self.assertRaisesRegex(RuntimeError, "shapes"):
             script(PAIR + "model = Pair(3, 2)\n" + call("(x, x, y)"))
+        with self.assertRaisesRegex(RuntimeError, "shapes"):
+            script(PAIR + "model = Pair(3, 2)\nPair.forward.__defaults__ = (None,)\n" + call("(x, x, y)"))
 
     def test_a_datasets_error_is_shown_with_its_line(self):
         once = """class Once(list):

@@ -1,5 +1,5 @@
 """BatchNorm with the statistics of all hospitals. The nodes' part is tested in node/trainer."""
-import copy, unittest
+import copy, json, unittest
 
 import numpy as np
 import torch
@@ -86,6 +86,22 @@ class Method(unittest.TestCase):
             federation.learners[2].backward_jointly(10, number, number, federation.averages)
         self.assertTrue(federation.averages[12] < 0 and federation.averages[-1] < 0, federation.averages)
 
+    def test_a_variance_beyond_the_range_of_the_sum_is_no_evidence(self):
+        federation = Federation()
+        for learner in federation.learners:
+            learner.model[0].weight.data *= 1e5
+        for number in range(1, 6):
+            federation.round(number)
+        self.assertEqual(federation.averages[12], 0)
+
+    def test_a_restart_finds_the_layers_of_the_first_epoch(self):
+        federation = Federation()
+        learner = federation.learners[0]
+        model, learner.progress.step = learner.model, 50
+        model.train = lambda mode=True: nn.Sequential.train(model, mode)[1].train(mode and learner.progress.step < 10)
+        learner.backward_jointly(60, 0, 51, federation.averages)
+        self.assertTrue(federation.averages[13:].any() and not federation.averages[:13].any())
+
     def test_a_repeated_round_gives_the_same_answer(self):
         federation = Federation()
         for number in range(1, 6):
@@ -138,7 +154,8 @@ class Packing(unittest.TestCase):
         return packed
 
     def test_layers_in_training_mode_are_offered_in_place_of_the_warning(self):
-        packed = self.pack(nn.BatchNorm1d(2).eval(), nn.Linear(2, 4), nn.BatchNorm1d(4, momentum=None), nn.Linear(4, 2))
+        packed = self.pack(nn.BatchNorm1d(2).eval(), nn.Linear(2, 4), nn.BatchNorm1d(np.int64(4), momentum=None), nn.Linear(4, 2))
+        json.dumps(packed["joint_norms"])
         self.assertEqual(packed["joint_norms"], dict(channels=[4], otherwise=packed["faults"][0]))
 
     def test_what_cannot_be_joint_keeps_its_warning(self):

@@ -69,6 +69,8 @@ class Reading(unittest.TestCase):
         np.testing.assert_equal(dict(history), dict(loss=[0.5, np.nan, 0.25], accuracy=[np.nan] * 3, auc=[0.9, np.nan, np.nan]))
         with self.assertRaisesRegex(KeyError, "loss, accuracy, auc"):
             history["val_loss"]
+        self.assertNotIn(b"consilium", pickle.dumps(history))
+        self.assertEqual(pickle.loads(pickle.dumps(history)).best_epoch, 1)
 
     def test_a_best_epoch_that_cannot_be_found_is_refused(self):
         for arguments, start, want in [('best="auc"', {}, "test=val_loader, which gives loss, accuracy, auc"),

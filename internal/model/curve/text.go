@@ -133,6 +133,9 @@ func (r Report) outcome() []string {
 		if r.End == Stopped {
 			sentences = append(sentences, "The model of that round is kept.")
 		}
+		if r.End == Finished && r.Question == 0 && slices.Contains(r.Metrics, r.Rule.Metric) && r.Chosen == r.Round() {
+			sentences = append(sentences, fmt.Sprintf("There is no joint %s to choose by, so the last model is kept.", r.Rule.Metric))
+		}
 		return sentences
 	}
 

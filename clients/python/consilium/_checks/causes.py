@@ -65,7 +65,8 @@ def _fields_of_dict(batch: Mapping[Any, Any], forward: inspect.Signature) -> Opt
 
 def _fields_of_sequence(batch: Any, forward: inspect.Signature) -> Optional[tuple[str, str]]:
     count = len(_required(forward)) or 1
-    if len(batch) < 2 or len(batch) <= count + 1 and all(isinstance(field, torch.Tensor) for field in batch):
+    positional = sum(p.kind in (p.POSITIONAL_ONLY, p.POSITIONAL_OR_KEYWORD) for p in forward.parameters.values())
+    if len(batch) < 2 or len(batch) <= max(count, positional) + 1 and all(isinstance(field, torch.Tensor) for field in batch):
         return None
 
     first = batch[0]

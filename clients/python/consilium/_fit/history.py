@@ -1,5 +1,5 @@
 """What consilium.fit returns."""
-import math
+import collections, math
 from collections.abc import Mapping, Sequence
 from typing import Any, Optional
 
@@ -19,6 +19,10 @@ class History(dict[str, list[float]]):
         history = cls({name: [float(found.get(name, math.nan)) for found in epochs] for name in metrics})
         history.best_epoch = frame["kept"]
         return history
+
+    def __reduce__(self) -> Any:
+        """A checkpoint with the history has to load without this library, and under weights_only."""
+        return collections.OrderedDict, (), vars(self), None, iter(self.items())
 
     def __missing__(self, name: str) -> list[float]:
         raise KeyError(f"consilium.fit has no figures named {name!r}, but only these joint test metrics: {', '.join(self)}")

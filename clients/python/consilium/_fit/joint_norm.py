@@ -25,6 +25,7 @@ from torch.nn import functional
 CONTROL = 0.4  # κ; with 0 a training diverges under SGD, and with 1 a residual network loses accuracy
 RATE = 0.25  # of the moving averages, after the first rounds
 MAX_GAP = 3  # rounds after which a hospital's own averages are too old to be compared with the joint ones
+MAX_VARIANCE = 1e7  # the sum clips larger changes, and the lag of J would then pass for evidence
 MEAN, VARIANCE, SHIFT, SCALE = range(4)  # the rows with m, q, a and b
 
 
@@ -61,7 +62,7 @@ class _Layer:
         batch = torch.cat([self.totals[:SHIFT] / self.forward_examples, self.totals[SHIFT:] / max(self.backward_examples, 1)])
 
         _, own, age = self._history[0] if self._history else _Own(number, batch, 0)
-        if age and self._evidence <= 0:
+        if age and self._evidence <= 0 and torch.maximum(own[VARIANCE], self.joint_variance).max() <= MAX_VARIANCE:
             self._evidence += RATE * (self._distance(own, self.joint) - self._distance(batch, own) - self._evidence)
         self._history.append(_Own(number, own.lerp(batch, max(RATE, 1 / (age + 1))), age + 1))
         self.joint.lerp_(batch, max(RATE, 1 / number) if self.joint[VARIANCE].any() else 1.0)
@@ -138,7 +139,7 @@ class JointNorms:
 
     def __init__(self, modules: Sequence[Any]) -> None:
         self._layers = [_Layer(module) for module in modules]
-        self.channels = [module.num_features for module in modules]
+        self.channels = [int(module.num_features) for module in modules]
         self.sizes = [4 * channels + 1 for channels in self.channels]  # of each layer's part of the joint values
 
         self.examples = 1  # of the batch that is passing through the model

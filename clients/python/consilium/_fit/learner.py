@@ -104,7 +104,6 @@ class Learner:
         self.rates: dict[str, float] = {}  # factors of the learning rate, by tensor
         self.has_frozen_statistics = False  # every BatchNorm stays in evaluation mode
         self._own_optimiser: Any = None
-        self._norms: Optional[JointNorms] = None  # from the first round that has joint averages
         self._weights, self._own = self._parameters("weight", "own"), self._parameters("own")
 
         # from_pretrained returns a model wholly in evaluation mode, which says nothing about its parts.
@@ -136,6 +135,14 @@ class Learner:
         """The layers that take the statistics of a batch. Without running statistics, a BatchNorm does so even in evaluation mode."""
         return [layer for layer in self.train_mode().modules()
                 if isinstance(layer, groupnorm.BatchNorm) and (layer.training or layer.running_mean is None)]
+
+    @functools.cached_property
+    def _joint_norms(self) -> JointNorms:
+        """Those of the first epoch, as at packing, even after a restart of a module that freezes layers by its current_epoch."""
+        step, self.progress.step = self.progress.step, 0
+        layers = self.batch_norms()
+        self.progress.step = step
+        return JointNorms(layers)
 
     def precision(self) -> contextlib.AbstractContextManager[Any]:
         return devices.autocast(self._device_type, self.autocast)
@@ -204,7 +211,7 @@ class Learner:
     def backward_jointly(self, share: int, seed: int, number: int, averages: np.ndarray) -> BatchTotals:
         """Is backward in the round with that number, with the joint averages of the BatchNorm layers. It overwrites these with this
         hospital's contribution to the next ones."""
-        norms = self._norms = self._norms or JointNorms(self.batch_norms())
+        norms = self._joint_norms
         if sum(norms.sizes) != len(averages):
             raise SystemExit("the model has other BatchNorm layers in training mode than when it was packed: let none depend on the data")
 
