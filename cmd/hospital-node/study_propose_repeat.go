@@ -89,11 +89,26 @@ func (p *flagProposal) findSameProgram() map[string][]byte {
 	for _, e := range slices.Backward(studies.Entries) {
 		files := e.Study.Proposal.Files
 		hasDictionary := bytes.Equal(files[e.Study.Spec.Dictionary], p.dictionary.text)
-		if hasDictionary && e.Answers(catalogue.Request{Ask: true, Again: p.Again}) && p.folder.wasProposedAs(e) {
+		if !hasDictionary || !e.Answers(catalogue.Request{Ask: true, Again: p.Again}) || !p.folder.wasProposedAs(e) {
+			continue
+		}
+		if stored, err := e.Study.Spec.ExternalPlan(e.Roster.Thresholds()); err == nil && trainAlike(stored.Bundle, p.folder.program) {
 			return files
 		}
 	}
 	return nil
+}
+
+// trainAlike reports whether two packs of the same sources have the same model and loop. These can also depend on a file outside the
+// pack, such as pretrained weights, or on the environment.
+func trainAlike(a, b *trainer.Bundle) bool {
+	if a.Untrained != b.Untrained || a.Fixed != b.Fixed {
+		return false
+	}
+	if a.Loop == nil || b.Loop == nil {
+		return a.Loop == b.Loop
+	}
+	return a.Loop.HasStepsOf(b.Loop) && a.Loop.HasBatchesOf(b.Loop)
 }
 
 // storedQuestions returns the questions of a home's studies, each once.

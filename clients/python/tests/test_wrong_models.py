@@ -104,6 +104,10 @@ class TrainingStep(unittest.TestCase):
         model = line()
         np.testing.assert_allclose(earlier["values"], gradient(model, step(model, X[:40], counts[:40] / 30 - 1)), rtol=1e-4)
 
+    def test_a_penalty_may_broadcast(self):
+        (packed,) = self.pack(lambda m, x, y: functional.mse_loss(m(x)[:, 0], y) + functional.l1_loss(m.net[0].weight, torch.zeros(1)))
+        self.assertEqual(packed["corrections"], [corrections.TRAINING_STEP])
+
     def test_a_step_that_broadcasts_yields_to_the_default_loss(self):
         for step in (lambda m, x, y: functional.mse_loss(m(x), y), lambda m, x, y: (y - m.net(x)).abs().mean(),
                      lambda m, x, y: functional.poisson_nll_loss(m(x), y), lambda m, x, y: (m(x)[:, 0] - y[:, None]).square().mean()):

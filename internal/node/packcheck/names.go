@@ -20,6 +20,7 @@ func NewVocabulary(b *trainer.Bundle, d *table.Dictionary, files []reads.File) V
 	const maxHeader, maxHeaders = 128 << 10, 1000
 
 	var text strings.Builder
+	fmt.Fprintln(&text, "nan") // the level that get_dummies adds for missing values
 	for _, f := range b.Files {
 		fmt.Fprintln(&text, f.Text)
 	}

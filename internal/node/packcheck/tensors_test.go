@@ -59,7 +59,7 @@ func TestAColumnsNameIsKnownOnlyFromSourceDictionaryAndHeaders(t *testing.T) {
 	known := NewVocabulary(b, d, files)
 
 	for name, want := range map[string]bool{
-		"": true, "day 1": true, "main_diagnosis_Heart failure": true, "ward_icu": true, "ward_4.0": true,
+		"": true, "day 1": true, "main_diagnosis_Heart failure": true, "ward_icu": true, "ward_4.0": true, "ward_nan": true,
 		"main_diagnosis_fabry": false, "main_diagnosis_pompe": false, "ward_failure heart": false,
 	} {
 		if known.Has(name) != want {

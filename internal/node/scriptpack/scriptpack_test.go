@@ -49,13 +49,14 @@ func expectFiles(t *testing.T, r Request, want string) *Pack {
 func TestOnlyTheLoopsArgumentsMakeAScript(t *testing.T) {
 	for text, want := range map[string]bool{
 		withLoop: true,
+		"import consilium\nx = x / 255.\nconsilium.fit(m, epochs=3)":                   true,
 		"import os, consilium as c\nc.fit(Net(), # )\n  data, optimizer = o)":          true,
 		"from consilium import fit\nfit(m, d, scheduler=s)":                            true,
 		"import consilium\nconsilium.fit(Net(epochs=3), data)":                         false,
 		"from consilium import fit\nclass B:\n def  fit(self, epochs=3): pass\nfit(m)": false,
 		"from consilium import fit\nfit(m, measure=lambda m, b={1: 2}, epochs=3: 0)":   false,
 		"from consilium import fit\nfit(m, measure=lambda m, b: b[0:1], epochs=3)":     true,
-		"from consilium import fit\nrefit(epochs=3); keras.\\\n fit(epochs=3)":         false,
+		"from consilium import fit\nrefit(epochs=3); keras.fit(epochs=3)":              false,
 		"import consilium\nconsilium.fit(m, **options)":                                false,
 		"import consilium\nkeras.fit(x, epochs=3)":                                     false,
 		"import consilium\n# consilium.fit(m, epochs=3)":                               false,

@@ -141,7 +141,7 @@ func (s *source) addText(text string) {
 // passesLoop reports whether a call of a function has one of the loop's keywords among its own arguments. The parameters of a
 // definition of that name, or of a lambda, do not count.
 func passesLoop(code, function string) bool {
-	call := regexp.MustCompile(`(\bdef\s+|\.\s*)?\b` + regexp.QuoteMeta(function) + `\s*\(`)
+	call := regexp.MustCompile(`(\bdef\s+|\.)?\b` + regexp.QuoteMeta(function) + `\s*\(`)
 	for _, span := range call.FindAllStringSubmatchIndex(code, -1) {
 		if span[2] >= 0 { // a definition, or another object's method
 			continue

@@ -13,11 +13,14 @@ Step = Callable[[torch.nn.Module, Any], Any]
 def find_misfit(step: Step, model: torch.nn.Module, batch: Any) -> Optional[str]:
     """Why the step cannot train on such batches, as the words after "because it"; or None."""
     try:
-        with warnings.catch_warnings(record=True) as caught:
-            warnings.simplefilter("always")
-            step(model, batch)
+        warned = _broadcast_warnings(step, model, batch)
     except (Exception, SystemExit) as error:
         return f"raises {type(error).__name__}"
+
+    # A warning names the two shapes. One that is the same for another number of examples is about something else, such as a penalty.
+    if warned:
+        with contextlib.suppress(Exception, SystemExit):
+            warned -= _broadcast_warnings(step, model, _resized(batch, len(batch[0]) + 1))
 
     def broadcasts(examples: int) -> bool:
         pairing = _Pairing(examples)
@@ -26,9 +29,16 @@ def find_misfit(step: Step, model: torch.nn.Module, batch: Any) -> Optional[str]
         return pairing.has_broadcast
 
     # A constant of the step may have one of the two lengths by chance.
-    if any("due to broadcasting" in str(warning.message) for warning in caught) or broadcasts(2) and broadcasts(3):
+    if warned or broadcasts(2) and broadcasts(3):
         return "broadcasts, and so compares every output with every target,"
     return None
+
+
+def _broadcast_warnings(step: Step, model: torch.nn.Module, batch: Any) -> set[str]:
+    with warnings.catch_warnings(record=True) as caught:
+        warnings.simplefilter("always")
+        step(model, batch)
+    return {str(warning.message) for warning in caught if "due to broadcasting" in str(warning.message)}
 
 
 def is_poisson(step: Step, model: torch.nn.Module, batch: Any) -> bool:
