@@ -17,7 +17,7 @@ const (
 	Stopped  Kind = "stopped"  // the node, by itself or by a person
 	Asked    Kind = "asked"    // a study was proposed: Hospital, Person, Purpose; if it arrives late, also its Roster or a Reason
 	Answered Kind = "answered" // by Hospital and Person: Answer, Reason, Shown; of its own yes also Table, Rows, Counts
-	Lifted   Kind = "lifted"   // a disclosure rule of this hospital, What, was switched off by Person, for Reason
+	Lifted   Kind = "lifted"   // a disclosure rule of this hospital or its hold on a program, What, was switched off by Person, for Reason
 	Began    Kind = "began"    // a study: Table, Rows, RowsUsed, Counts, Columns
 	Cost     Kind = "cost"     // a study with noise may begin: Rho for each patient
 	Round    Kind = "round"    // numbers left: Round, Included, What, Values, Sent

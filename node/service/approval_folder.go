@@ -12,6 +12,7 @@ import (
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/proposal"
+	"consilium/node/record"
 	"consilium/node/study"
 )
 
@@ -34,41 +35,80 @@ func (c folderChoice) site() (reads.Site, error) {
 
 func (c folderChoice) dir() string { return node.StudyDir(c.Home, c.spec.Hash()) }
 
-// check refuses an approval with this folder, where "" stands for none.
-func (c folderChoice) check(folder string) error {
+// check refuses an approval with this folder, where "" stands for none. For a folder in an archive, which is too large to be
+// walked twice, it returns what it has found.
+func (c folderChoice) check(folder string) (*reads.Survey, error) {
 	switch {
 	case !c.isNeeded() && folder != "":
-		return fmt.Errorf("%s reads no folder at this hospital: leave out --folder", c.spec.Name)
+		return nil, fmt.Errorf("%s reads no folder at this hospital: leave out --folder", c.spec.Name)
 	case !c.isNeeded():
-		return nil
+		return nil, nil
 	case folder == "":
-		return fmt.Errorf("the program of %s reads a folder, which it finds at %s/: name this hospital's with --folder DIR", c.spec.Name,
-			c.spec.ExternalReads().Path)
+		return nil, fmt.Errorf("the program of %s reads a folder, which it finds at %s/: name this hospital's with --folder DIR",
+			c.spec.Name, c.spec.ExternalReads().Path)
 	}
 
 	site, err := c.site()
 	if err != nil {
-		return err
+		return nil, err
+	}
+	if site.InPlace(folder) {
+		return site.Survey(folder)
 	}
 	if err := site.Check(folder); !errors.Is(err, reads.ErrSilentSandbox) { // the preflight warns of that
-		return err
+		return nil, err
 	}
-	return nil
+	return nil, nil
 }
 
 // checkReply is check for a study that may have been approved already. Its folder can then be corrected until it starts, and later only
 // if the earlier one is lost, as after a restore.
-func (c folderChoice) checkReply(reply Reply, isDecided bool, state proposal.State) error {
+func (c folderChoice) checkReply(reply Reply, isDecided bool, state proposal.State) (*reads.Survey, error) {
 	if !reply.Approve || isDecided && reply.Folder == "" {
-		return nil
+		return nil, nil
 	}
-	if err := c.check(reply.Folder); err != nil || !isDecided || state != proposal.Running {
-		return err
+	walked, err := c.check(reply.Folder)
+	if err != nil || !isDecided || state != proposal.Running {
+		return walked, err
 	}
 
 	earlier, _ := reads.Granted(c.dir()) // one that cannot be read is lost
-	if named, _ := filepath.EvalSymlinks(reply.Folder); named != earlier && c.check(earlier) == nil {
-		return fmt.Errorf("%s is running on %s: to use another folder, stop the study and have it proposed again", c.spec.Name, earlier)
+	if named, _ := filepath.EvalSymlinks(reply.Folder); named == earlier {
+		return walked, nil
+	}
+	if _, err := c.check(earlier); err == nil {
+		return nil, fmt.Errorf("%s is running on %s: to use another folder, stop the study and have it proposed again", c.spec.Name, earlier)
+	}
+	return walked, nil
+}
+
+// launchRule names, in the record, the rule that reads.Site.CheckApproval enforces.
+const launchRule = "hold the program until it is approved again"
+
+// recordConsents writes to the record what a repeated approval is about to allow, and who gave it. The lines are no answers, because
+// readers of the record take an answer after a study's end to reopen it.
+func (s *Service) recordConsents(p *proposal.Study, reply Reply) error {
+	c := folderChoice{s.place(), p.Spec}
+	if !c.runsProgram() {
+		return nil
+	}
+	site, err := c.site()
+	if err != nil {
+		return err
+	}
+
+	for _, consent := range site.NewConsents(c.dir()) {
+		if err := s.record.Append(record.Event{
+			Kind:   record.Lifted,
+			Study:  p.Name,
+			Hash:   p.ID.String(),
+			Person: reply.Person,
+			What:   launchRule,
+			Reason: consent,
+			Note:   reply.Note,
+		}); err != nil {
+			return explainNoRoom(c.Home, err)
+		}
 	}
 	return nil
 }

@@ -4,14 +4,18 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"consilium/internal/node/reads"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/proposal"
+	"consilium/node/record"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 )
@@ -107,7 +111,71 @@ func TestAStudyWaitsForAnApprovalThatNamesTheArchive(t *testing.T) {
 	f.answerAll("ecg", 1, 2)
 	f.look(0, shown.Hash, func(l *Listed) bool { return strings.Contains(l.Now, "whole archive /srv/ct") })
 
-	f.answer(0, shown.Hash, true)
+	for range 2 { // the second allows nothing new
+		listed, err := f.services[0].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Person: "Anna Weber"})
+		require.NoError(t, err)
+		if strings.Contains(listed.Now, "whole archive") {
+			t.Errorf("the approval is answered with the error that it has mended: %s", listed.Now)
+		}
+	}
+	events, err := record.Read(f.Homes[0])
+	require.NoError(t, err)
+	events = slices.DeleteFunc(events, func(e record.Event) bool { return e.Person != "Anna Weber" })
+	if len(events) != 1 || events[0].Hash != shown.Hash || !strings.Contains(events[0].Sentence(), "whole archive /srv/ct") {
+		t.Errorf("the record has %+v, want one line with the consent", events)
+	}
+
 	site := reads.NewSite(f.Homes[0], "unix:/no/sandbox", []string{"/srv/ct"})
 	require.NoError(t, site.CheckApproval(node.StudyDir(f.Homes[0], shown.Spec.Hash())))
+}
+
+func TestAStudyThatIsHeldAtItsStartGivesWayAfterAnotherHasWaited(t *testing.T) {
+	long.SkipIfShort(t)
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		files, folders := f.folderStudy()
+		shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+		require.NoError(t, err)
+		for i, folder := range folders { // each loses its folder after its approval
+			f.look(i, shown.Hash, func(*Listed) bool { return true })
+			if i == 2 {
+				f.end(0) // so that the study does not start yet
+			}
+			_, err := f.services[i].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Folder: folder})
+			require.NoError(t, err)
+			require.NoError(t, os.RemoveAll(folder))
+		}
+		f.start(0)
+
+		time.Sleep(16 * time.Minute)
+		next := f.propose(0, "name = \"next\"\n"+small)
+		f.answerAll(next, 1, 2)
+		time.Sleep(13 * time.Minute)
+		if l := f.read(0, next); l.State != proposal.Waiting || !strings.Contains(l.Now, "15 minutes") {
+			t.Fatalf("the next study is %s, and should wait and name the limit: %s", l.State, l.Now)
+		}
+
+		time.Sleep(2 * time.Minute)
+		f.wait(0, next, proposal.Finished)
+	})
+}
+
+func TestAnApprovalWalksAnArchiveOnce(t *testing.T) {
+	f := newFederation(t, 3)
+	files, folders := f.folderStudy()
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	require.NoError(t, err)
+	settings := fmt.Sprintf("name = 'x'\nprogram = 'unix:/no/sandbox'\narchives = [%q]\n", folders[0])
+	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], "config.toml"), []byte(settings), 0o600))
+
+	s := f.services[0]
+	choice := folderChoice{s.place(), shown.Spec}
+	walked, err := choice.check(folders[0])
+	require.NoError(t, err)
+	require.NoError(t, os.WriteFile(filepath.Join(folders[0], "later"), nil, 0o600)) // a second walk would count it
+	require.NoError(t, s.grant(choice, folders[0], walked))
+	if size := f.read(0, shown.Hash).Provenance.FolderSize; !strings.Contains(size, "has 1 file ") {
+		t.Errorf("got %q, want the one file of the first walk", size)
+	}
 }

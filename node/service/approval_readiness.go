@@ -27,7 +27,7 @@ type preflight struct {
 // preflights has the latest preflight of each study, by its hash. It is safe for concurrent use.
 type preflights struct{ latest sync.Map }
 
-// run checks whether a study's program could start. A folder in an archive is walked only at the approval, which passes no earlier one.
+// run checks whether a study's program could start. A folder in an archive is walked only at the approval, whose result earlier passes on.
 func (all *preflights) run(c folderChoice, earlier *preflight) *preflight {
 	p := &preflight{}
 	settings, err := node.ReadSettings(c.Home)
@@ -79,11 +79,16 @@ func (all *preflights) describe(c folderChoice, shown *Shown) {
 	}
 }
 
-// grant is folderChoice.grant with a new preflight.
-func (s *Service) grant(c folderChoice, folder string) error {
+// grant is folderChoice.grant with a new preflight. walked is what folderChoice.check has returned.
+func (s *Service) grant(c folderChoice, folder string, walked *reads.Survey) error {
 	if err := c.grant(folder); err != nil {
 		return err
 	}
-	s.preflights.run(c, nil)
+
+	var earlier *preflight
+	if walked != nil {
+		earlier = &preflight{folder: walked}
+	}
+	s.preflights.run(c, earlier)
 	return nil
 }

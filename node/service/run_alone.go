@@ -177,7 +177,10 @@ func (s *Service) approveAgain(ctx context.Context, p *proposal.Study, reply Rep
 	}
 
 	folder := folderChoice{s.place(), p.Spec}
-	if err := folder.checkReply(reply, true, proposal.Finished); err != nil {
+	if _, err := folder.checkReply(reply, true, proposal.Finished); err != nil {
+		return nil, err
+	}
+	if err := s.recordConsents(p, reply); err != nil {
 		return nil, err
 	}
 	if err := folder.grant(reply.Folder); err != nil {

@@ -76,11 +76,13 @@ func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
 
 // allowedAttempts returns maxAttempts, or as many as fit into the wait for a program that cannot start.
 func allowedAttempts(err error) int {
-	if errors.As(err, new(*outage.Error)) {
+	if isOutage(err) {
 		return int(outage.MaxBlockingWait / lifecycle.RetryAfter)
 	}
 	return maxAttempts
 }
+
+func isOutage(err error) bool { return errors.As(err, new(*outage.Error)) }
 
 // hasSignedSuccessor reports whether this hospital has consented to the next roster, and so may no longer compute under this one.
 func (h failureHandler) hasSignedSuccessor() bool {
@@ -146,6 +148,19 @@ func (s *Service) outageOf(study *proposal.Study) error {
 		return r.outages.Load().Cause()
 	}
 	return nil
+}
+
+// retryProgram lets a study that waits for this hospital's program start anew, with the present settings and without its backoff.
+func (s *Service) retryProgram(study *proposal.Study) {
+	life := s.lifeOf(study)
+	if s.outageOf(study) == nil && !isOutage(life.Failure().Err) {
+		return
+	}
+
+	if s.running != nil && s.running.study.ID == study.ID {
+		s.suspendStudy()
+	}
+	life.Forgive()
 }
 
 // limitOutage tells the running study whether another one waits for it.

@@ -11,6 +11,7 @@ import (
 	"consilium/internal/node/noticelog"
 	"consilium/node"
 	"consilium/node/internal/condition"
+	"consilium/node/internal/outage"
 	"consilium/node/proposal"
 	"consilium/node/study"
 )
@@ -160,9 +161,17 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 // describeBlockage names the paused study for which all approved ones wait, or returns "".
 func (s *Service) describeBlockage() string {
 	for _, other := range s.book.Studies() {
-		if s.conditionOf(other).Paused != nil {
-			return fmt.Sprintf("The study starts when %s has finished, which is paused. %s", other.Name, s.describeStop(other))
+		paused := s.conditionOf(other).Paused
+		if paused == nil {
+			continue
 		}
+
+		text := fmt.Sprintf("The study starts when %s has finished, which is paused. ", other.Name)
+		if len(paused.Failing) > 0 && other.Spec.Kind() == study.Program {
+			text += fmt.Sprintf("A hospital whose program keeps failing gives up %s once another study has waited there for %.0f minutes. ",
+				other.Name, outage.MaxBlockingWait.Minutes())
+		}
+		return text + s.describeStop(other)
 	}
 	return ""
 }

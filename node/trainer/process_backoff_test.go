@@ -1,14 +1,18 @@
 package trainer
 
 import (
+	"bufio"
 	"errors"
 	"io"
 	"net"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"consilium/internal/node/readiness"
+	"consilium/internal/node/reads"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/internal/outage"
@@ -56,8 +60,48 @@ func TestOnlyAProgramThatHasNotStartedIsAwaitedBeforeItsFirstSum(t *testing.T) {
 	}
 }
 
+func TestOnlyALauncherIsBlamedForExitCode127(t *testing.T) {
+	log, err := OpenLog(filepath.Join(t.TempDir(), "program.log"))
+	require.NoError(t, err)
+	defer log.Close()
+	tr := &Trainer{cfg: Config{Place: Place{Log: log}}}
+
+	cmd := exec.Command("sh", "-c", "exit 127")
+	_ = cmd.Run()
+	for command, want := range map[string]bool{
+		"python3": false, "/usr/bin/python3 -W ignore": false, "Rscript --vanilla": false, "env python3": true, "podman run -i image": true,
+	} {
+		err := launcherFailure(strings.Fields(command), cmd.ProcessState)
+		if (err != nil) != want {
+			t.Errorf("%s: got %v, want it blamed: %t", command, err, want)
+		}
+		if tr.failure.Store(nil); err != nil && !strings.Contains(tr.fail(startError{err}).Error(), "program.log") {
+			t.Errorf("%s: the error does not point to the log", command)
+		}
+	}
+}
+
+// A sandbox of 0.15.0 accepts any program, and hangs up on a question about itself.
+func TestASandboxOfAnEarlierReleaseGetsNoArchive(t *testing.T) {
+	command := sandboxThat(t, func(conn net.Conn) {
+		if line, _ := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, readiness.Frame) {
+			_, _ = io.Copy(io.Discard, conn)
+		}
+	})
+	admit := func() (reads.Data, error) { return reads.Data{Folder: "/srv/ct", InPlace: true}, nil }
+
+	cfg := Config{Place: Place{Command: []string{command}, Admit: admit}}
+	_, err := cfg.launchWithData(&Bundle{Reads: &reads.Spec{Path: "data"}})
+	if err == nil || !strings.Contains(err.Error(), "same release") {
+		t.Errorf("got %v, want the advice to upgrade the sandbox", err)
+	}
+}
+
 // hangUp returns the command for a socket whose service manager cannot start the sandbox.
-func hangUp(t *testing.T) string {
+func hangUp(t *testing.T) string { return sandboxThat(t, func(net.Conn) {}) }
+
+// sandboxThat returns the command for a socket that closes each connection once it is served.
+func sandboxThat(t *testing.T, serve func(net.Conn)) string {
 	dir, err := os.MkdirTemp("/tmp", "manager") // t.TempDir may be too long for a socket
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
@@ -67,6 +111,7 @@ func hangUp(t *testing.T) string {
 
 	go func() {
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			serve(conn)
 			_ = conn.Close()
 		}
 	}()

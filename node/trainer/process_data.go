@@ -2,8 +2,11 @@ package trainer
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"strings"
 
+	"consilium/internal/node/readiness"
 	"consilium/internal/node/reads"
 	"consilium/model/table"
 )
@@ -20,6 +23,9 @@ func (cfg Config) launchWithData(b *Bundle) (_ *process, err error) {
 	case b.Reads.IsFolder():
 		cfg.data.Folder = cfg.DataFolder
 		err = reads.CheckHidden(cfg.Command, cfg.DataFolder)
+	}
+	if err == nil && cfg.data.InPlace { // a sandbox of 0.15.0, which fails this check, would start the program without its data
+		err = errors.Join(readiness.Check(strings.Join(cfg.Command, " "), nil)...)
 	}
 	if err == nil && b.Reads.IsTable() {
 		cfg.data.Table, err = b.Reads.Render(cfg.Rows, cfg.layout.Patients, cmp.Or(cfg.table, &table.Table{}).Dictionary)

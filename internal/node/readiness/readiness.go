@@ -72,7 +72,9 @@ func checkLauncher(program string, folder *reads.Survey) error {
 		return err
 	case answer.Missing != "":
 		return fmt.Errorf("the sandbox does not find its interpreter %s: %s", words.Printable(answer.Missing), OtherInterpreter)
-	case folder != nil && !folder.InPlace && answer.Room >= 0 && folder.Bytes > answer.Room:
+	case folder != nil && folder.InPlace:
+		return reads.CheckVisible(command, folder.Folder)
+	case folder != nil && answer.Room >= 0 && folder.Bytes > answer.Room:
 		return fmt.Errorf("the sandbox needs a copy of %s with %s, and has room for only %s: %s", words.Printable(folder.Folder),
 			words.Bytes(folder.Bytes), words.Bytes(answer.Room), MoreRoom)
 	}

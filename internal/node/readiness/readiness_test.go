@@ -2,7 +2,9 @@ package readiness
 
 import (
 	"bufio"
+	"encoding/json"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -13,7 +15,7 @@ import (
 	"consilium/internal/test/require"
 )
 
-// serve plays a sandbox with an interpreter, and returns the setting program for it.
+// serve plays a sandbox with an interpreter that sees no folder named unbound, and returns the setting program for it.
 func serve(t *testing.T, interpreter string) string {
 	dir, err := os.MkdirTemp("/tmp", "sandbox") // t.TempDir may be too long for a socket
 	require.NoError(t, err)
@@ -24,8 +26,18 @@ func serve(t *testing.T, interpreter string) string {
 
 	go func() {
 		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-			_, _ = bufio.NewReader(conn).ReadString('\n')
-			_ = Answer(conn, interpreter, filepath.Join(dir, "not", "yet"))
+			var header struct {
+				Type  string
+				Bytes int64
+			}
+			r := bufio.NewReader(conn)
+			line, _ := r.ReadBytes('\n')
+			_ = json.Unmarshal(line, &header)
+			if folder, _ := io.ReadAll(io.LimitReader(r, header.Bytes)); header.Type == reads.ProbeFrame {
+				_ = reads.AnswerProbe(conn, strings.ReplaceAll(string(folder), "unbound", "absent"))
+			} else {
+				_ = Answer(conn, interpreter, filepath.Join(dir, "not", "yet"))
+			}
 			_ = conn.Close()
 		}
 	}()
@@ -34,6 +46,12 @@ func serve(t *testing.T, interpreter string) string {
 
 func TestEachObstacleHasItsRemedy(t *testing.T) {
 	sandbox := serve(t, "sh")
+	archive := t.TempDir()
+	require.NoError(t, os.MkdirAll(archive+"/unbound/empty", 0o700))
+	inPlace := func(folder string) *reads.Survey {
+		return &reads.Survey{Bytes: 1 << 60, Data: reads.Data{Folder: folder, InPlace: true}}
+	}
+
 	for _, c := range []struct {
 		program string
 		folder  *reads.Survey
@@ -49,7 +67,9 @@ func TestEachObstacleHasItsRemedy(t *testing.T) {
 		{sandbox, nil, ""},
 		{sandbox, &reads.Survey{Bytes: 1}, ""},
 		{sandbox, &reads.Survey{Bytes: 1 << 60}, MoreRoom},
-		{sandbox, &reads.Survey{Bytes: 1 << 60, Data: reads.Data{InPlace: true}}, ""},
+		{sandbox, inPlace(archive), ""},
+		{sandbox, inPlace(archive + "/unbound"), "BindReadOnlyPaths"},
+		{sandbox, inPlace(archive + "/unbound/empty"), "mount its disk"},
 	} {
 		got := Check(c.program, c.folder)
 		if len(got) != min(len(c.want), 1) || !strings.Contains(fmt.Sprint(got), c.want) {

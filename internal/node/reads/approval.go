@@ -63,18 +63,40 @@ func (s Site) Approve(dir, folder string) error {
 
 // CheckApproval says why a study's program needs a new approval, if it does. The error is a sentence that lacks only the command.
 func (s Site) CheckApproval(dir string) error {
+	if unnamed := s.unnamedArchives(dir); len(unnamed) > 0 {
+		return fmt.Errorf("the program could read the whole archive %s, which its approval did not name. If you agree", unnamed[0])
+	}
+	if isHeld(dir) {
+		return errors.New("a file in the hospital's folder has changed while the program ran, which may have overwritten it. " +
+			"program.log names it. Restore the file if need be, and make the folder read-only. To go on")
+	}
+	return nil
+}
+
+// NewConsents returns what a further call of Approve would allow, in one clause for each objection of CheckApproval.
+func (s Site) NewConsents(dir string) (clauses []string) {
+	for _, archive := range s.unnamedArchives(dir) {
+		clauses = append(clauses, "the program may read the whole archive "+archive)
+	}
+	if isHeld(dir) {
+		clauses = append(clauses, "the program may run again, although a file in the hospital's folder changed while it ran")
+	}
+	return clauses
+}
+
+func (s Site) unnamedArchives(dir string) (unnamed []string) {
 	var named []string
 	text, _ := durable.ReadFile(filepath.Join(dir, archivesFile))
 	_ = json.Unmarshal(text, &named) // a file that is missing or damaged names none
 	for _, archive := range s.archives {
 		if !slices.Contains(named, archive) {
-			return fmt.Errorf("the program could read the whole archive %s, which its approval did not name. If you agree", archive)
+			unnamed = append(unnamed, archive)
 		}
 	}
+	return unnamed
+}
 
-	if _, err := os.Lstat(filepath.Join(dir, heldFile)); err == nil {
-		return errors.New("a file in the hospital's folder has changed while the program ran, which may have overwritten it. " +
-			"program.log names it. Restore the file if need be, and make the folder read-only. To go on")
-	}
-	return nil
+func isHeld(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, heldFile))
+	return err == nil
 }

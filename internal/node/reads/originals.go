@@ -53,6 +53,28 @@ type originals struct {
 	sync.Mutex
 	linked, copied []entry // an entry that has been noted has no FileInfo
 	log            ChangeLog
+
+	folder string
+	top    fs.FileInfo // of folder, or nil
+}
+
+// isAway reports whether the folder's disk is gone: its path leads to another directory, or ends early on another file system. A folder
+// that is missing from its own file system may have been deleted by the program.
+func (o *originals) isAway() bool {
+	if o.top == nil {
+		return false
+	}
+	if now, err := os.Stat(o.folder); err == nil {
+		return !os.SameFile(o.top, now)
+	}
+
+	for above := o.folder; above != filepath.Dir(above); {
+		above = filepath.Dir(above)
+		if now, err := os.Stat(above); err == nil {
+			return now.Sys().(*syscall.Stat_t).Dev != o.top.Sys().(*syscall.Stat_t).Dev
+		}
+	}
+	return false
 }
 
 // change is an original that has changed or vanished.
@@ -72,19 +94,19 @@ func (st *Stage) NoteChanges() {
 	o := &st.originals
 	o.Lock()
 	defer o.Unlock()
-	if changes := append(takeChanges(o.linked, true), takeChanges(o.copied, false)...); len(changes) > 0 {
+	if changes := append(o.takeChanges(o.linked, true), o.takeChanges(o.copied, false)...); len(changes) > 0 {
 		o.log.note(changes)
 	}
 }
 
 // takeChanges skips a file that cannot be examined, since its server may be away.
-func takeChanges(entries []entry, areLinked bool) (changes []change) {
+func (o *originals) takeChanges(entries []entry, areLinked bool) (changes []change) {
 	for i, e := range entries {
 		if e.FileInfo == nil {
 			continue
 		}
 		now, err := os.Stat(e.original)
-		hasVanished := errors.Is(err, fs.ErrNotExist)
+		hasVanished := errors.Is(err, fs.ErrNotExist) && !o.isAway()
 		if hasVanished || err == nil && !isUnchanged(e, now) {
 			changes = append(changes, change{e, hasVanished, areLinked && !hasVanished && isWritable(e.original)})
 			entries[i].FileInfo = nil

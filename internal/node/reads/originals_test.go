@@ -48,6 +48,8 @@ func TestChangedOriginalsAreCountedAndOnlySomeHoldTheNextLaunch(t *testing.T) {
 		{`echo >>"$DATA/Miller"`, 1, true},
 		{`rm "$(realpath "$DATA/Miller")"`, 1, false},
 		{`echo >>copied; echo >>sealed; rm Miller`, 3, false},
+		{`mv "$PWD" "$PWD-away"; mkdir "$PWD"`, 0, false}, // as the mount point of a disk that is away
+		{`rm -r "$PWD"`, 3, false},
 	} {
 		var names strings.Builder
 		dir := t.TempDir()

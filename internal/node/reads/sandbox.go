@@ -58,8 +58,12 @@ func CheckHidden(command []string, folder string) error {
 	return nil
 }
 
-// checkVisible refuses a folder of an archive that the sandbox cannot reach.
-func checkVisible(command []string, folder string) error {
+// CheckVisible refuses a folder of an archive that is missing or empty, or that the sandbox cannot reach.
+func CheckVisible(command []string, folder string) error {
+	if err := checkTop(folder); err != nil {
+		return err
+	}
+
 	socket, _ := socketOf(command)
 	answer, err := probe(socket, folder)
 	switch {

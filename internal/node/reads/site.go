@@ -1,7 +1,6 @@
 package reads
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 
@@ -75,7 +74,7 @@ func (s Site) Provide(folder string) (Data, error) {
 	if err != nil || !data.InPlace {
 		return data, err
 	}
-	return data, cmp.Or(checkTop(folder), checkVisible(s.command, data.Folder))
+	return data, CheckVisible(s.command, data.Folder)
 }
 
 // locate resolves a folder's links, and refuses it if it overlaps the home.

@@ -118,6 +118,8 @@ func (st *Stage) Fill(data Data) error {
 	}
 
 	st.originals.log = data.Changes
+	st.originals.folder = data.Folder
+	st.originals.top, _ = os.Stat(data.Folder) // entries reports an error
 	entries, err := data.entries()
 	if err != nil {
 		return err

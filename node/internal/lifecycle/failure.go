@@ -74,6 +74,12 @@ func (l *Life) fail(err error) {
 	l.forgetAttempt()
 }
 
+// CountAnew makes the current failure the first of its series.
+func (l *Life) CountAnew() { l.failure.Attempts = min(l.failure.Attempts, 1) }
+
+// Forgive forgets the current failure, so that the study may start at once.
+func (l *Life) Forgive() { l.failure = Failure{} }
+
 // Wrote records the outcome of writing the study's final results.
 func (l *Life) Wrote(err error) {
 	l.failure = l.failure.next(l.home, err)

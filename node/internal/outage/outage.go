@@ -12,7 +12,7 @@ import (
 	"time"
 )
 
-// The longest waits for one step of a study. A hospital runs one study at a time, so the shorter applies while another one waits.
+// The longest waits for one step of a study. A hospital runs one study at a time, so the shorter begins when another one waits.
 const (
 	MaxWait         = 24 * time.Hour
 	MaxBlockingWait = 15 * time.Minute
@@ -41,6 +41,7 @@ type Wait struct {
 	step       uint64
 	since      time.Time // of the first failure that was held back in that step
 	isBlocking bool
+	blocked    time.Time // of the first failure in that step for which another study had to wait
 }
 
 // Hold reports whether an answer may still be held back, and if so records why. step is the first round that has attempted the present
@@ -55,12 +56,15 @@ func (w *Wait) Hold(cause error, step uint64, now time.Time) bool {
 	if w.since.IsZero() || w.step != step {
 		w.step = step
 		w.since = now
+		w.blocked = time.Time{}
 	}
-	limit := MaxWait
-	if w.isBlocking {
-		limit = MaxBlockingWait
+	if !w.isBlocking {
+		w.blocked = time.Time{}
+	} else if w.blocked.IsZero() {
+		w.blocked = now
 	}
-	if now.Sub(w.since) >= limit {
+
+	if now.Sub(w.since) >= MaxWait || w.isBlocking && now.Sub(w.blocked) >= MaxBlockingWait {
 		return false
 	}
 	w.cause = cause

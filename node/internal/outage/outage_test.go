@@ -22,6 +22,9 @@ func TestEachStepWaitsForADayOrWhileNothingElseDoes(t *testing.T) {
 		{7, 26*time.Hour + 15*time.Minute - 1, true, true},
 		{7, 26*time.Hour + 15*time.Minute, true, false},
 		{7, 27 * time.Hour, false, true}, // the other study has been stopped
+		{7, 40 * time.Hour, true, true},  // a third has been approved
+		{7, 40*time.Hour + 15*time.Minute - 1, true, true},
+		{7, 40*time.Hour + 15*time.Minute, true, false},
 	} {
 		w.Release()
 		w.SetBlocking(c.isBlocking)

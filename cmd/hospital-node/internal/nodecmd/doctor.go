@@ -164,7 +164,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	self, _ := members.Find(id.Public())
 	r.examineMachine(f.home, node.CheckHome(f.home, members, self))
 	r.examineShare(f.home, members, self)
-	r.examinePrograms(f.home, home, members)
+	r.examinePrograms(f.home, home, members, self)
 
 	s, err := node.Look(ctx, f.home, node.Options{Roster: members})
 	if err != nil {

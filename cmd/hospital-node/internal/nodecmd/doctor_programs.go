@@ -12,10 +12,11 @@ import (
 	"consilium/node"
 	"consilium/node/proposal"
 	"consilium/node/roster"
+	"consilium/protocol"
 )
 
 // examinePrograms reports what would keep a training program from starting, in general and on the folders of the open studies.
-func (r *doctorReport) examinePrograms(home string, settings node.Settings, members *roster.Roster) {
+func (r *doctorReport) examinePrograms(home string, settings node.Settings, members *roster.Roster, self protocol.Party) {
 	if settings.Program == "" {
 		return
 	}
@@ -29,9 +30,12 @@ func (r *doctorReport) examinePrograms(home string, settings node.Settings, memb
 	for _, study := range book.Studies() {
 		folder, _ := reads.Granted(node.StudyDir(home, study.Hash)) // the study reports that when it starts
 		switch {
-		case folder == "" || study.State().Closed():
+		case folder == "" || noticelog.IsOver(study, self):
 		case site.InPlace(folder): // an archive may take hours to walk
 			r.Notes = append(r.Notes, fmt.Sprintf("Study %s reads %s in place.", study.Name, words.Printable(folder)))
+			if _, err := site.Provide(folder); err != nil {
+				r.addObstacles([]error{err})
+			}
 		default:
 			r.examineFolder(study, site, folder, settings.Program)
 		}

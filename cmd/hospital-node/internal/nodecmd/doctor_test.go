@@ -1,14 +1,20 @@
 package nodecmd
 
 import (
+	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"consilium/internal/node/health"
+	"consilium/internal/node/noticelog"
+	"consilium/internal/node/reads"
+	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
+	"consilium/node/proposal"
 )
 
 func TestDoctorComparesClocks(t *testing.T) {
@@ -78,9 +84,39 @@ func TestDoctorReportsWhatKeepsProgramsFromStarting(t *testing.T) {
 		"unix:/no/such/socket": {0, 1},
 	} {
 		r := &doctorReport{}
-		r.examinePrograms(t.TempDir(), node.Settings{Program: program}, members)
+		r.examinePrograms(t.TempDir(), node.Settings{Program: program}, members, 1)
 		if got := [2]int{len(r.Problems), len(r.Notes)}; got != want {
 			t.Errorf("%q has the problems %q and the notes %q, want %v", program, r.Problems, r.Notes, want)
 		}
+	}
+}
+
+func TestDoctorExaminesAnArchiveUntilTheHospitalLeavesItsStudy(t *testing.T) {
+	f := nodetest.Honest(t, 4)
+	home := t.TempDir()
+	book, err := noticelog.Read(home, f.Roster)
+	require.NoError(t, err)
+
+	files := map[string][]byte{proposal.StudyFile: []byte("name = 'ecg'\ntask = 'synthetic'\n")}
+	p := &proposal.Proposal{Place: 1, Number: 1, Time: time.Now().UTC(), Files: files}
+	asked := book.Sign(proposal.Notice{By: 2, Proposal: p}, f.Identities[1].Sign)
+	book.Add(asked)
+	study := book.Proposed(asked)
+	left := book.Sign(proposal.Notice{By: 1, Statement: &proposal.Statement{Study: study.ID, Stage: proposal.No}}, f.Identities[0].Sign)
+
+	archive := t.TempDir()
+	require.NoError(t, reads.Grant(node.StudyDir(home, study.Hash), archive))
+	notesAfter := func(notices string) string {
+		require.NoError(t, os.WriteFile(noticelog.File(home, f.Roster), []byte(notices), 0o600))
+		r := &doctorReport{}
+		r.examinePrograms(home, node.Settings{Program: "unix:/no/such/socket", Archives: []string{archive}}, f.Roster, 1)
+		return strings.Join(r.Notes, " ")
+	}
+
+	if got := notesAfter(fmt.Sprintf("%s\n", asked.Encode())); !strings.Contains(got, archive+" is empty") {
+		t.Errorf("no note says that the archive is empty: %s", got)
+	}
+	if got := notesAfter(fmt.Sprintf("%s\n%s\n", asked.Encode(), left.Encode())); strings.Contains(got, archive) {
+		t.Errorf("the folder of a study that the hospital has left is examined: %s", got)
 	}
 }
