@@ -45,7 +45,7 @@ type Wait struct {
 }
 
 // Hold reports whether an answer may still be held back, and if so records why. step is the first round that has attempted the present
-// step, so the time begins anew with every sum.
+// step, so the clock restarts with every sum.
 func (w *Wait) Hold(cause error, step uint64, now time.Time) bool {
 	if w == nil {
 		return false
