@@ -62,6 +62,7 @@ func (r *manifestReader) prepareCommand(ctx context.Context, x *programTraining)
 		Reads:      r.Reads,
 		Tables:     r.tableFiles(),
 		Dictionary: x.Dictionary,
+		CanClone:   true,
 	}
 	if !request.IsScript() {
 		r.tell(x, request.NoteMissingColumns(ctx))
@@ -79,7 +80,7 @@ func (r *manifestReader) prepareCommand(ctx context.Context, x *programTraining)
 	r.tell(x, pack.Warnings)
 
 	x.Command = []string{pack.CheckedWith}
-	hasLoop := scriptpack.Request{Dir: request.Dir, Command: request.Command}.IsScript() // also without --reads
+	hasLoop := scriptpack.Request{Dir: request.Dir, Command: request.Command, CanClone: true}.IsScript() // also without --reads
 	return x.useScript(pack.Bundle, x.workDir, request.Tables, hasLoop)
 }
 

@@ -33,6 +33,7 @@ type Request struct {
 	Dictionary *table.Dictionary
 
 	IsTestnet bool // Tables are left out of any program's files, and not only of a script's
+	CanClone  bool // a program that is no script runs in clones of Dir, and is not packed
 }
 
 // Pack is a program that has not been tried yet, with what its author should know.
@@ -56,7 +57,22 @@ func LacksFile(output string) bool { return missingFile.MatchString(output) }
 // IsScript reports whether the program gets its data at a path and is packed with its modules. That holds with --reads, and if
 // consilium.fit gets the script's optimiser or epochs. Any other program is packed and rehearsed as in release 0.14.0.
 func (r Request) IsScript() bool {
-	return len(r.Command) > 0 && (r.Reads != "" || readSource(r.Dir, r.Command).hasLoop)
+	if len(r.Command) == 0 {
+		return false
+	}
+
+	// Release 0.15.0 took a parameter for an argument. Such a program keeps the pack that it got there, and thereby its study.
+	s := readSource(r.Dir, r.Command)
+	return r.Reads != "" || s.loop == asArgument || s.loop == asParameter && !r.fitsClones(s)
+}
+
+// fitsClones reports whether a program can do without a pack. Clones get the parts of a single table, but not each its own of several.
+func (r Request) fitsClones(s *source) bool {
+	if !r.CanClone || len(r.Files) > 0 {
+		return false
+	}
+	own := r.ownTable()
+	return len(r.Tables) < 2 || own == nil || own.IsListing() || s.tablePath(own.Path(), nil) == ""
 }
 
 var missingModule = regexp.MustCompile(`No module named '([\w.]+)'|cannot import name '(\w+)'`)

@@ -62,8 +62,40 @@ func TestOnlyTheLoopsArgumentsMakeAScript(t *testing.T) {
 		"import consilium\n# consilium.fit(m, epochs=3)":                               false,
 		"import consilium\n'''\nconsilium.fit(m, epochs=3)'''":                         false,
 	} {
-		if got := project(t, text).IsScript(); got != want {
+		r := project(t, text)
+		r.CanClone = true
+		if got := r.IsScript(); got != want {
 			t.Errorf("%q is a script: %v, want %v", text, got, want)
+		}
+	}
+}
+
+func TestAParameterNamedEpochsKeepsThePackOfRelease015(t *testing.T) {
+	const program = "import helper\nfrom consilium import fit\nclass B:\n def fit(self, epochs=3): pass\nfit(m, load('model.yaml'))\n"
+	const opensTable = program + "open('../data/all.csv')"
+
+	p := expectFiles(t, project(t, opensTable, "helper.py", "", "model.yaml", ""), "helper.py model.yaml train.py")
+	if p.Reads == nil || p.Reads.Path != "../data/all.csv" {
+		t.Errorf("the pack reads %+v, want ../data/all.csv", p.Reads)
+	}
+
+	for _, c := range []struct {
+		name, text string
+		tables     int
+		files      []string
+		isPacked   bool
+	}{
+		{"one table at a path", opensTable, 1, nil, false},
+		{"several tables at a path", opensTable, 3, nil, true},
+		{"several tables as rows", program, 3, nil, false},
+		{"--file", program, 1, []string{"train.py"}, true},
+	} {
+		r := project(t, c.text)
+		r.CanClone = true
+		r.Tables = slices.Repeat(r.Tables, c.tables)
+		r.Files = c.files
+		if got := r.IsScript(); got != c.isPacked {
+			t.Errorf("a rehearsal with %s packs the program: %v, want %v", c.name, got, c.isPacked)
 		}
 	}
 }

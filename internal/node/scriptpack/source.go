@@ -20,9 +20,18 @@ type source struct {
 	configs  []string // the configuration files that they name
 	texts    []string // string literals, arguments of the command, and words of the configuration
 	written  []string // those literals that stand in a statement which writes a file
-	hasLoop  bool     // consilium.fit gets an argument that describes the script's loop
+	loop     evidence // that consilium.fit gets an argument which describes the script's loop
 	usesRows bool     // it reads consilium.start()["rows"]
 }
+
+// evidence says where a program has a keyword of the loop, such as epochs.
+type evidence int
+
+const (
+	nowhere     evidence = iota
+	asParameter          // of a definition of fit, or of a lambda among its arguments
+	asArgument
+)
 
 var (
 	commentOrString = regexp.MustCompile(`#.*|(?s:""".*?"""|'''.*?''')|"(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'`)
@@ -74,9 +83,9 @@ func (s *source) addFile(name string) {
 			}
 			switch module, alias := strings.TrimPrefix(from+"."+names[0], "."), names[len(names)-1]; module {
 			case "consilium":
-				s.hasLoop = s.hasLoop || passesLoop(code, alias+".fit")
+				s.loop = max(s.loop, findLoop(code, alias+".fit"))
 			case "consilium.fit":
-				s.hasLoop = s.hasLoop || passesLoop(code, alias)
+				s.loop = max(s.loop, findLoop(code, alias))
 			default:
 				s.addModule(roots, module)
 			}
@@ -138,30 +147,33 @@ func (s *source) addText(text string) {
 	}
 }
 
-// passesLoop reports whether a call of a function has one of the loop's keywords among its own arguments. The parameters of a
-// definition of that name, or of a lambda, do not count.
-func passesLoop(code, function string) bool {
-	call := regexp.MustCompile(`(\bdef\s+|\.)?\b` + regexp.QuoteMeta(function) + `\s*\(`)
+// findLoop looks for the loop's keywords in the calls and definitions of a function.
+func findLoop(code, function string) (found evidence) {
+	call := regexp.MustCompile(`(?:(\bdef\s+)|^|[^\w.])` + regexp.QuoteMeta(function) + `\s*\(`)
 	for _, span := range call.FindAllStringSubmatchIndex(code, -1) {
-		if span[2] >= 0 { // a definition, or another object's method
-			continue
+		own := outermost(code[span[1]:])
+		if isDefinition := span[2] >= 0; !isDefinition && loopArgument.Match(lambdaHead.ReplaceAll(own, nil)) {
+			return asArgument
 		}
-
-		var own []byte
-		for i, depth := span[1], 1; i < len(code) && depth > 0; i++ {
-			if depth == 1 {
-				own = append(own, code[i])
-			}
-			switch code[i] {
-			case '(', '[', '{':
-				depth++
-			case ')', ']', '}':
-				depth--
-			}
-		}
-		if loopArgument.Match(lambdaHead.ReplaceAll(own, nil)) {
-			return true
+		if loopArgument.Match(own) {
+			found = asParameter
 		}
 	}
-	return false
+	return found
+}
+
+// outermost returns the code up to the bracket that closes an open one, without what further brackets enclose.
+func outermost(code string) (own []byte) {
+	for i, depth := 0, 1; i < len(code) && depth > 0; i++ {
+		if depth == 1 {
+			own = append(own, code[i])
+		}
+		switch code[i] {
+		case '(', '[', '{':
+			depth++
+		case ')', ']', '}':
+			depth--
+		}
+	}
+	return own
 }
