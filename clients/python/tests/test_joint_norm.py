@@ -111,8 +111,25 @@ class Method(unittest.TestCase):
         federation.averages = before
         self.assertEqual((federation.round(6), federation.averages.tolist()), first)
 
-    def test_running_statistics_move_once_a_round(self):
+    def test_running_statistics_keep_their_pace_until_a_layer_is_joint(self):
+        def with_a_second_pass(model, batch):
+            loss = step(model, batch)
+            model[1].momentum = 0.0
+            loss = loss + step(model, batch)
+            model[1].momentum = 0.1
+            return loss
+
+        for own_step, micro_batch in [(step, 10), (with_a_second_pass, None)]:
+            federation = Federation(own_step)
+            plain, joint = federation.learner(2, own_step), federation.learner(2, own_step)
+            plain.micro_batch = joint.micro_batch = micro_batch
+            plain.backward(60, 0)
+            joint.backward_jointly(60, 0, 1, federation.averages)
+            np.testing.assert_allclose(joint.model[1].running_mean, plain.model[1].running_mean, rtol=0.05)
+
+    def test_joint_running_statistics_move_once_a_round(self):
         federation = Federation()
+        federation.averages[12] = 1  # the first layer's evidence
         learner = federation.learners[2]
         learner.micro_batch = 10
         learner.backward_jointly(60, 0, 1, federation.averages)

@@ -42,7 +42,7 @@ class _Layer:
     def __init__(self, module: Any) -> None:
         self.module = module
         self._history: list[_Own] = []  # the last two, since a round that is repeated has to begin as it did before
-        self.momentum, self.eps = 0.0, module.eps  # as the module has passed them
+        self.eps = module.eps  # as the module has passed it
 
     def begin(self, number: int, values: torch.Tensor) -> None:
         """values has the joint averages and then the evidence. end changes them in place."""
@@ -54,12 +54,16 @@ class _Layer:
 
         self.totals = torch.zeros_like(self.joint)
         self.forward_examples = self.backward_examples = 0
+        self.retained = 1.0  # of the running statistics, by a plain BatchNorm after the same calls
 
-    def end(self, number: int) -> None:
+    def end(self, number: int, batches: int) -> None:
         """Moves the joint averages towards this hospital's batch. Their mean over the hospitals has then moved towards the joint batch."""
         if not self.forward_examples or not self.totals.isfinite().all():
             return
         batch = torch.cat([self.totals[:SHIFT] / self.forward_examples, self.totals[SHIFT:] / max(self.backward_examples, 1)])
+
+        # A joint layer's running statistics move as for one micro-batch, or a hospital with more of them would count for more.
+        retained = self.retained**(1 / max(batches, 1)) if self._evidence > 0 else self.retained
 
         _, own, age = self._history[0] if self._history else _Own(number, batch, 0)
         if age and self._evidence <= 0 and torch.maximum(own[VARIANCE], self.joint_variance).max() <= MAX_VARIANCE:
@@ -67,9 +71,8 @@ class _Layer:
         self._history.append(_Own(number, own.lerp(batch, max(RATE, 1 / (age + 1))), age + 1))
         self.joint.lerp_(batch, max(RATE, 1 / number) if self.joint[VARIANCE].any() else 1.0)
 
-        # The running statistics move once a round, or a hospital with more micro-batches would count for more.
         module = self.module
-        momentum = 1 / number if module.momentum is None else self.momentum
+        momentum = 1 / number if module.momentum is None else 1 - retained
         module.running_mean.lerp_(batch[MEAN].to(module.running_mean), momentum)
         module.running_var.lerp_((batch[VARIANCE] - self.eps).clamp(min=0).to(module.running_var), momentum)
 
@@ -144,9 +147,11 @@ class JointNorms:
 
         self.examples = 1  # of the batch that is passing through the model
         self.loss_scale = 0.0  # during backward, that batch's loss over the mean loss of an example
+        self._batches = 0  # of this round
 
     def backward(self, loss: torch.Tensor, scale: float) -> None:
         self.loss_scale = scale
+        self._batches += 1
         try:
             loss.backward()
         finally:
@@ -155,6 +160,7 @@ class JointNorms:
     @contextlib.contextmanager
     def one_round(self, number: int, values: torch.Tensor) -> Iterator[None]:
         """Within the block the layers use the joint values. Afterwards these hold this hospital's contribution to the next ones."""
+        self._batches = 0
         for layer, part in zip(self._layers, values.split(self.sizes)):
             layer.begin(number, part)
 
@@ -167,7 +173,7 @@ class JointNorms:
             functional.batch_norm = self._plain
 
         for layer in self._layers:
-            layer.end(number)
+            layer.end(number, self._batches)
 
     @functools.cached_property
     def _replacement(self) -> Callable[..., Any]:
@@ -177,7 +183,8 @@ class JointNorms:
             layer: Optional[_Layer] = self._by_running_mean.get(id(running_mean))
             if not layer or not training or input.numel() <= input.shape[1]:  # PyTorch refuses a single value in a channel
                 return self._plain(input, running_mean, running_var, weight, bias, training, momentum, eps)
-            layer.momentum, layer.eps = momentum, eps
+            layer.retained *= 1 - momentum
+            layer.eps = eps
             return _Normalise.apply(input, weight, bias, layer, self)
 
         compiler = sys.modules.get("torch._dynamo")  # which could not trace the averages
