@@ -7,6 +7,7 @@ import numpy as np
 
 MIN_DISTINCT_ROWS = 25  # from which equal rows count as copies
 MIN_SINGLE_ROWS = 10  # that occur only once, likewise
+MAX_LEVELS = 9  # of a column of flags or scores
 SCORE_STEP = 0.25  # its multiples may be scores or doses that many patients share, such as 2.5 and 5
 DOMINANCE = 1e6  # of one row's square over the sum of the others'
 MAX_COMPARED = 8  # earlier columns for each column, so that wide scalers do not take quadratic time
@@ -66,10 +67,17 @@ def find_originals(x: np.ndarray) -> np.ndarray:
     """Marks the first of equal rows. In a narrow table of flags and scores it marks all, since different patients have equal rows there."""
     rows = np.ascontiguousarray(np.where(np.isnan(x), np.inf, x + 0.0))  # as bytes, NaN and 0 have several forms
     _, first, counts = np.unique(rows.view(f"V{rows.itemsize * rows.shape[1]}"), return_index=True, return_counts=True)
-    is_varied = len(first) >= MIN_DISTINCT_ROWS or np.count_nonzero(counts == 1) >= MIN_SINGLE_ROWS
+    is_varied = np.count_nonzero(counts == 1) >= MIN_SINGLE_ROWS or len(first) >= MIN_DISTINCT_ROWS and not _agree_by_chance(rows)
     is_original = np.full(len(x), not is_varied and np.array_equal(rows / SCORE_STEP, np.round(rows / SCORE_STEP)))
     is_original[first] = True
     return is_original
+
+
+def _agree_by_chance(rows: np.ndarray) -> bool:
+    """Reports whether the columns are flags or scores, such as a category's dummies, in which a row would have a twin if they were
+    independent."""
+    shares = [np.unique(cells, return_counts=True)[1] / len(rows) for cells in rows.T]
+    return all(len(share) <= MAX_LEVELS for share in shares) and bool(len(rows) * np.prod([share @ share for share in shares]) >= 1)
 
 
 def check(x: np.ndarray, fit: dict[str, Any], earlier: list[Column]) -> list[Column]:
