@@ -108,6 +108,11 @@ class TrainingStep(unittest.TestCase):
         (packed,) = self.pack(lambda m, x, y: functional.mse_loss(m(x)[:, 0], y) + functional.l1_loss(m.net[0].weight, torch.zeros(1)))
         self.assertEqual(packed["corrections"], [corrections.TRAINING_STEP])
 
+    def test_batches_of_one_cannot_broadcast(self):
+        model = Stay(lambda m, x, y: (y - m(x)).abs().mean())
+        (packed,), *_ = run(lambda: consilium.fit(model, inputs="marker", outcome="visits", micro_batch=1), [], **COUNTS)
+        self.assertEqual(packed["corrections"], [corrections.TRAINING_STEP])
+
     def test_a_step_that_broadcasts_yields_to_the_default_loss(self):
         for step in (lambda m, x, y: functional.mse_loss(m(x), y), lambda m, x, y: (y - m.net(x)).abs().mean(),
                      lambda m, x, y: functional.poisson_nll_loss(m(x), y), lambda m, x, y: (m(x)[:, 0] - y[:, None]).square().mean()):

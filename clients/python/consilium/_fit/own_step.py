@@ -10,12 +10,14 @@ from . import poisson
 Step = Callable[[torch.nn.Module, Any], Any]
 
 
-def find_misfit(step: Step, model: torch.nn.Module, batch: Any) -> Optional[str]:
+def find_misfit(step: Step, model: torch.nn.Module, batch: Any, micro_batch: Optional[int]) -> Optional[str]:
     """Why the step cannot train on such batches, as the words after "because it"; or None."""
     try:
         warned = _broadcast_warnings(step, model, batch)
     except (Exception, SystemExit) as error:
         return f"raises {type(error).__name__}"
+    if micro_batch == 1:  # one output meets one target
+        return None
 
     # A warning names the two shapes. One that is the same for another number of examples is about something else, such as a penalty.
     if warned:

@@ -188,7 +188,7 @@ class Setup:
         step = functools.partial(_own_loss, self.progress)
 
         with state.unchanged(self.model):
-            misfit = own_step.find_misfit(step, self.model, batch)
+            misfit = own_step.find_misfit(step, self.model, batch, self.arguments.micro_batch)
             is_poisson = not misfit and table.scales_outcome() and own_step.is_poisson(step, self.model, batch)
         if misfit:
             self.faults.append(findings.note(
