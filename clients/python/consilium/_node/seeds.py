@@ -6,6 +6,8 @@ import numpy as np
 
 # In a trial that looks for random frozen tensors, "library" shifts this module's seed, and "all" also those of torch.manual_seed.
 SHIFTED = os.environ.get("CONSILIUM_SHIFT_SEED", "")
+# In a trial that compares untrained models, no weight depends on how many numbers a split has drawn before, or on the system's entropy.
+PINNED = "CONSILIUM_PIN_SEEDS" in os.environ
 _torch_seed = 0
 
 
@@ -13,8 +15,11 @@ def seed_from_launch() -> None:
     """Makes a model that is built before the first frame the same at every hospital."""
     sys.meta_path.insert(0, _SeedTorchOnImport())
     seed(1 if SHIFTED else 0)
+    if PINNED:
+        default_rng = np.random.default_rng
+        setattr(np.random, "default_rng", lambda seed=None: default_rng(0 if seed is None else seed))
     if module := sys.modules.get("torch"):
-        _shift_manual_seed(module)
+        _prepare_trial(module)
 
 
 def seed(number: int) -> None:
@@ -45,11 +50,21 @@ def _has_accelerator(module: Any) -> bool:
     return any(kind.is_available() for kind in kinds if hasattr(kind, "is_available"))
 
 
-def _shift_manual_seed(module: Any) -> Any:
-    """Returns torch, whose manual_seed adds 1 to every seed if a trial asks for that."""
+def _prepare_trial(module: Any) -> Any:
+    """Returns torch. If a trial asks for that, its manual_seed adds 1 to every seed, or each new layer starts its generator afresh."""
     if SHIFTED == "all":
         manual_seed = module.manual_seed
         module.manual_seed = module.random.manual_seed = lambda seed: manual_seed(int(seed) + 1)
+
+    if PINNED:
+        initialise = module.nn.Module.__init__
+
+        @functools.wraps(initialise)
+        def reseed(*args: Any, **kwargs: Any) -> None:
+            module.default_generator.manual_seed(0)
+            initialise(*args, **kwargs)
+
+        module.nn.Module.__init__ = reseed
     return module
 
 
@@ -70,5 +85,5 @@ class _SeedTorchOnImport:
         loader: Any = spec and spec.loader
         if loader:
             execute = loader.exec_module
-            loader.exec_module = lambda module: (execute(module), _shift_manual_seed(module).manual_seed(_torch_seed))
+            loader.exec_module = lambda module: (execute(module), _prepare_trial(module).manual_seed(_torch_seed))
         return spec

@@ -50,7 +50,7 @@ func (c *initialCheck) run(ctx context.Context) error {
 	if c.triesBothHalves && c.isSame(other) {
 		other = c.inspectHalf(ctx, true)
 	}
-	if isFolder && (other == nil || c.isSame(other)) {
+	if isFolder && (other == nil || c.isSame(other) || c.differsOnlyByChance(ctx)) {
 		c.searchFolder(other != nil)
 		return nil
 	}
@@ -79,6 +79,21 @@ func (c *initialCheck) run(ctx context.Context) error {
 
 func (c *initialCheck) isSame(other *trainer.Bundle) bool {
 	return other != nil && other.Untrained == c.bundle.Untrained && other.Fixed == c.bundle.Fixed
+}
+
+// differsOnlyByChance reports whether the whole folder and both its halves give one model once the library pins its generators. A random
+// split of fewer patients leaves a generator elsewhere, and so changes all weights that are drawn after it.
+func (c *initialCheck) differsOnlyByChance(ctx context.Context) bool {
+	pinned := *c
+	pinned.cfg.Command = append([]string{"/usr/bin/env", "CONSILIUM_PIN_SEEDS=1"}, c.cfg.Command...)
+	defer func() { c.trials = pinned.trials }()
+
+	whole := pinned.inspect(ctx, pinned.cfg)
+	if whole == nil {
+		return false
+	}
+	pinned.bundle = whole
+	return pinned.isSame(pinned.inspectHalf(ctx, false)) && pinned.isSame(pinned.inspectHalf(ctx, true))
 }
 
 // inspectHalf is inspect for one half of the data. It also returns nil for a folder in which nothing can be varied.

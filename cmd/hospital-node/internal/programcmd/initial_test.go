@@ -2,6 +2,7 @@ package programcmd
 
 import (
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"strings"
@@ -29,6 +30,8 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 		"a constant":          {"labs.csv", "", "np.ones(2)", ""},
 		"a mean":              {"labs.csv", "", "x.mean(0)", "Warning: the untrained model depends on the data in the folder"},
 		"a large model":       {"labs.csv", "", "np.resize(x, 20_000)", "error: the untrained model depends on the data in the folder"},
+		"no seed":             {"labs.csv", "", "np.random.default_rng().normal(size=2)", ""},
+		"unseeded prototypes": {"labs.csv", "", "np.random.default_rng().choice(x, 9) / 7", "came out differently on other rows"},
 		"a failing trial":     {"labs.csv", "assert len(np.unique(x[:, 0])) == 40", "x[:4]", "has a run of values"},
 		"nothing to vary":     {"labs.own", "", "np.ones(2)", "goes to all members unchecked"},
 		"a patient in a name": {"labs.csv", scales, "np.ones(2)", "That of X[:, 1] may be"},
@@ -48,11 +51,45 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 		r, err := checkProgram(t.Context(), &cli.App{Stdout: &printed, Stderr: &log}, f)
 
 		got := fmt.Sprint(&log, &printed, "error: ", err)
+		if err == nil {
+			got += fmt.Sprint(r.Doubts)
+		}
 		if !strings.Contains(got, c.want) || strings.Contains(got, "fabry") || c.want == "" && strings.Contains(got, "untrained") {
 			t.Errorf("%s: want %q in\n%s", name, c.want, got)
 		}
 		if isDoubted := c.want != "" && name != "nothing to vary"; err == nil && (r.Doubts != nil) != isDoubted {
 			t.Errorf("%s: got the doubts %q, want some: %v", name, r.Doubts, isDoubted)
+		}
+	}
+}
+
+func TestASplitBeforeTheModelIsNoDependenceOnTheFolder(t *testing.T) {
+	python := long.Torch(t)
+	const script = `import consilium, numpy, torch
+x = torch.tensor(numpy.unique(numpy.loadtxt("data/labs.csv", delimiter=","), axis=0)).float()
+train, _ = torch.utils.data.random_split(torch.utils.data.TensorDataset(x, x[:, :1]), [len(x) - 2, 2])
+model = torch.nn.Sequential(torch.nn.Linear(2, 5000), torch.nn.Linear(5000, 1))
+%s
+for task in consilium.rounds(model.state_dict().items()):
+    task.answer(task.arrays(), 40)
+`
+	labs := ""
+	for i := range 40 {
+		labs += fmt.Sprintf("%d.5,%d.25\n", 130+i, i)
+	}
+
+	for line, isRefused := range map[string]bool{"": false, "model[0].weight.data[0] = train[0][0] / 7": true} {
+		t.Chdir(t.TempDir())
+		require.NoError(t, os.Mkdir("data", 0o700))
+		require.NoError(t, os.WriteFile("data/labs.csv", []byte(labs), 0o600))
+		require.NoError(t, os.WriteFile("train.py", fmt.Appendf(nil, script, line), 0o600))
+
+		f := &CheckFlags{Out: "program.toml", estimate: estimateFlags{hospitals: 4, line: 100}}
+		f.Command = []string{python, "train.py"}
+		f.Reads = "data"
+		r, err := checkProgram(t.Context(), &cli.App{Stdout: io.Discard, Stderr: io.Discard}, f)
+		if isRefused && fmt.Sprint(err) != initialFromFolder || !isRefused && (err != nil || r.Doubts != nil) {
+			t.Errorf("with %q: got %+v and the error %v, want a refusal: %v", line, r, err, isRefused)
 		}
 	}
 }
