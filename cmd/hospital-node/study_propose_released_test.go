@@ -37,9 +37,9 @@ var linesOfRelease015 = []struct{ name, script, flags, approval string }{
 		name: "private",
 		script: `class Module(nn.Sequential):
     def training_step(self, batch, index):
-        return nn.functional.cross_entropy(self(batch[0]), batch[1])
+        return nn.functional.poisson_nll_loss(self(batch[0])[:, 0], batch[1])
 
-consilium.fit(Module(network()), inputs=["age"], outcome="readmitted")`,
+consilium.fit(Module(network(), nn.AvgPool1d(2)), inputs=["age"], outcome="ejection")`,
 		flags: "--dictionary dictionary.toml --privacy 1",
 	},
 	{
