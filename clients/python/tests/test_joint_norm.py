@@ -125,7 +125,8 @@ class Method(unittest.TestCase):
             plain.micro_batch = joint.micro_batch = micro_batch
             plain.backward(60, 0)
             joint.backward_jointly(60, 0, 1, federation.averages)
-            np.testing.assert_allclose(joint.model[1].running_mean, plain.model[1].running_mean, rtol=0.05)
+            for name in "running_mean", "running_var":
+                np.testing.assert_allclose(getattr(joint.model[1], name), getattr(plain.model[1], name), atol=1e-6)
 
     def test_joint_running_statistics_move_once_a_round(self):
         federation = Federation()

@@ -29,10 +29,10 @@ def offer_joint_norms(learner: Learner) -> Optional[dict[str, Any]]:
 
 
 def _takes_joint_step(learner: Learner, norms: JointNorms, layers: list[Any]) -> bool:
-    """A layer that moves its running mean during the round has bypassed the function that JointNorms replaces."""
+    """With positive evidence all layers are joint, and one that moves its running mean during the round has bypassed JointNorms."""
     indices = trial_batch(learner)[:learner.micro_batch]
     before = [layer.running_mean.clone() for layer in layers]
 
-    with norms.one_round(1, torch.zeros(sum(norms.sizes), device=before[0].device)):
+    with norms.one_round(1, torch.ones(sum(norms.sizes), device=before[0].device)):
         norms.backward(learner.loss(learner.learn.load(indices, 0), len(indices)).mean, 1.0)
         return all(torch.equal(layer.running_mean, mean) for layer, mean in zip(layers, before))

@@ -50,7 +50,8 @@ class _Layer:
         self.joint_variance = self.joint[VARIANCE].clamp(min=self.eps)  # the nodes' rounding may have left less
 
         self._history = [own for own in self._history if 0 < number - own.round <= MAX_GAP][-1:]
-        self.own = self._history[0].averages if self._history and self._evidence > 0 else None  # None: it normalises by the batch
+        self.is_joint = bool(self._evidence > 0)
+        self.own = self._history[0].averages if self._history and self.is_joint else None  # None: it normalises by the batch
 
         self.totals = torch.zeros_like(self.joint)
         self.forward_examples = self.backward_examples = 0
@@ -62,19 +63,21 @@ class _Layer:
             return
         batch = torch.cat([self.totals[:SHIFT] / self.forward_examples, self.totals[SHIFT:] / max(self.backward_examples, 1)])
 
-        # A joint layer's running statistics move as for one micro-batch, or a hospital with more of them would count for more.
-        retained = self.retained**(1 / max(batches, 1)) if self._evidence > 0 else self.retained
-
         _, own, age = self._history[0] if self._history else _Own(number, batch, 0)
         if age and self._evidence <= 0 and torch.maximum(own[VARIANCE], self.joint_variance).max() <= MAX_VARIANCE:
             self._evidence += RATE * (self._distance(own, self.joint) - self._distance(batch, own) - self._evidence)
         self._history.append(_Own(number, own.lerp(batch, max(RATE, 1 / (age + 1))), age + 1))
         self.joint.lerp_(batch, max(RATE, 1 / number) if self.joint[VARIANCE].any() else 1.0)
 
-        module = self.module
-        momentum = 1 / number if module.momentum is None else 1 - retained
-        module.running_mean.lerp_(batch[MEAN].to(module.running_mean), momentum)
-        module.running_var.lerp_((batch[VARIANCE] - self.eps).clamp(min=0).to(module.running_var), momentum)
+        # A joint layer's running statistics move as for one micro-batch, or a hospital with more of them would count for more.
+        if self.is_joint:
+            momentum = 1 / number if self.module.momentum is None else 1 - self.retained**(1 / max(batches, 1))
+            self.move_running(batch[MEAN], (batch[VARIANCE] - self.eps).clamp(min=0), momentum)
+
+    def move_running(self, mean: torch.Tensor, variance: torch.Tensor, momentum: float) -> None:
+        """As in PyTorch, autograd does not notice the change."""
+        for running, value in (self.module.running_mean, mean), (self.module.running_var, variance):
+            running.data.lerp_(value.to(running), momentum)
 
     def _distance(self, first: torch.Tensor, second: torch.Tensor) -> torch.Tensor:
         """The squared Fisher distance between two nearby normal distributions, summed over the channels."""
@@ -86,10 +89,13 @@ class _Normalise(torch.autograd.Function):
     """Each pass over the activations is one of BatchNorm's own kernels, and only the input is saved, so it costs what BatchNorm does."""
 
     @staticmethod
-    def forward(context: Any, x: Any, weight: Any, bias: Any, layer: _Layer, norms: "JointNorms") -> Any:
+    def forward(context: Any, x: Any, weight: Any, bias: Any, layer: _Layer, norms: "JointNorms", momentum: float) -> Any:
         dtype = torch.promote_types(x.dtype, torch.float32)
         gamma = x.new_ones(x.shape[1], dtype=dtype) if weight is None else weight.to(dtype)
         m, v = torch.batch_norm_update_stats(x, torch.zeros_like(gamma), torch.ones_like(gamma), 0.0)  # in the type of these arguments
+        layer.retained *= 1 - momentum
+        if not layer.is_joint:
+            layer.move_running(m, v * x.numel() / (x.numel() - x.shape[1]), momentum)  # with Bessel's correction
 
         mean = m
         q = u = variance = v + layer.eps
@@ -129,7 +135,8 @@ class _Normalise(torch.autograd.Function):
             factor = -norms.loss_scale * x.shape[1] / x.numel()
             of_input = _affine(x, mean, torch.ones_like(mean), factor * slope, factor * shift)
             of_input.addcmul_(g, (gamma * inverse).to(x.dtype).view(-1, *[1] * (x.ndim - 2)))
-        return of_input, of_weight if context.needs_input_grad[1] else None, of_bias if context.needs_input_grad[2] else None, None, None
+        of_parameters = [value if is_needed else None for value, is_needed in zip((of_weight, of_bias), context.needs_input_grad[1:])]
+        return of_input, *of_parameters, None, None, None
 
 
 def _affine(x: Any, mean: Any, variance: Any, weight: Any, bias: Any) -> Any:
@@ -183,9 +190,8 @@ class JointNorms:
             layer: Optional[_Layer] = self._by_running_mean.get(id(running_mean))
             if not layer or not training or input.numel() <= input.shape[1]:  # PyTorch refuses a single value in a channel
                 return self._plain(input, running_mean, running_var, weight, bias, training, momentum, eps)
-            layer.retained *= 1 - momentum
             layer.eps = eps
-            return _Normalise.apply(input, weight, bias, layer, self)
+            return _Normalise.apply(input, weight, bias, layer, self, momentum)
 
         compiler = sys.modules.get("torch._dynamo")  # which could not trace the averages
         return compiler.disable(batch_norm) if compiler else batch_norm
