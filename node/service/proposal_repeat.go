@@ -16,6 +16,7 @@ import (
 	"consilium/internal/node/newstudy"
 	"consilium/model/table"
 	"consilium/node/proposal"
+	"consilium/node/study"
 )
 
 // findOrPrepare returns the latest stored study that answers a request. If there is none it returns nil, after adding this hospital's
@@ -98,8 +99,17 @@ func (r *repetition) matches(e *catalogue.Entry) bool {
 
 	written := maps.Clone(stored)
 	written[proposal.StudyFile] = r.Files[proposal.StudyFile]
-	if r.keys.Name != "" && r.keys.Name != e.Name || !r.lacksDictionary() && !maps.EqualFunc(written, r.Files, bytes.Equal) {
+	if r.keys.Name != "" && r.keys.Name != e.Name || !r.lacksDictionary() && !areSameFiles(e.Study.Spec, written, r.Files) {
 		return false
 	}
 	return isProposalOf(written[proposal.StudyFile])
+}
+
+// areSameFiles reports whether a request has the files of a stored study, whose program a later release may have packed again.
+func areSameFiles(spec *study.Study, stored, sent map[string][]byte) bool {
+	if spec.Kind() == study.Program && isRepacked(stored[spec.External.File], sent[spec.External.File]) {
+		stored = maps.Clone(stored)
+		stored[spec.External.File] = sent[spec.External.File]
+	}
+	return maps.EqualFunc(stored, sent, bytes.Equal)
 }
