@@ -3,6 +3,7 @@
 package scriptpack
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -66,13 +67,39 @@ func (r Request) IsScript() bool {
 	return r.Reads != "" || s.loop == asArgument || s.loop == asParameter && !r.fitsClones(s)
 }
 
-// fitsClones reports whether a program can do without a pack. Clones get the parts of a single table, but not each its own of several.
+// fitsClones reports whether a program can do without a pack. A clone gets its part of a single table in that file's own place, and
+// no table at any other path.
 func (r Request) fitsClones(s *source) bool {
 	if !r.CanClone || len(r.Files) > 0 {
 		return false
 	}
 	own := r.ownTable()
-	return len(r.Tables) < 2 || own == nil || own.IsListing() || s.tablePath(own.Path(), nil) == ""
+	if own == nil || own.IsListing() {
+		return true
+	}
+
+	at := s.tablePath(own.Path(), nil)
+	switch file := filepath.Join(r.Dir, at); {
+	case at == "":
+		return true
+	case isSameFile(file, own.Path()):
+		return len(r.Tables) < 2
+	default: // a file with other columns is a lookup table
+		header := firstLine(file)
+		return header != "" && header != firstLine(own.Path())
+	}
+}
+
+// firstLine returns "" for a file that cannot be read.
+func firstLine(name string) string {
+	file, err := os.Open(name)
+	if err != nil {
+		return ""
+	}
+	defer file.Close()
+
+	line, _ := bufio.NewReader(file).ReadString('\n')
+	return strings.TrimSpace(line)
 }
 
 var missingModule = regexp.MustCompile(`No module named '([\w.]+)'|cannot import name '(\w+)'`)

@@ -88,9 +88,12 @@ func TestAParameterNamedEpochsKeepsThePackOfRelease015(t *testing.T) {
 		{"one table at a path", opensTable, 1, nil, false},
 		{"several tables at a path", opensTable, 3, nil, true},
 		{"several tables as rows", program, 3, nil, false},
+		{"a table at a new path", program + "open('absent.csv')", 1, nil, true},
+		{"another table of patients", program + "open('sample.csv')", 1, nil, true},
+		{"a lookup table", program + "open('codes.csv')", 3, nil, false},
 		{"--file", program, 1, []string{"train.py"}, true},
 	} {
-		r := project(t, c.text)
+		r := project(t, c.text, "sample.csv", patients, "codes.csv", "code,group\n")
 		r.CanClone = true
 		r.Tables = slices.Repeat(r.Tables, c.tables)
 		r.Files = c.files
