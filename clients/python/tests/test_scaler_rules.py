@@ -48,12 +48,13 @@ class Rules(unittest.TestCase):
             self.assertEqual(check("copies", x.repeat(repeats[:len(x)], 0))[0], want)
 
     def test_equal_rows_of_dummies_are_no_copies_unless_chance_cannot_explain_them(self):
-        patients = np.arange(600)
+        patients = np.arange(601)
         dummies = np.c_[np.eye(15)[patients % 15], np.eye(2)[patients % 2]]
         self.assertEqual(check("copies", dummies), [None] * 17)
 
         flags = np.c_[np.arange(60) == 0, np.random.RandomState(1).rand(60, 30) < 0.3]
-        self.assertEqual(check("copies", flags.repeat(5, 0))[0], 4)
+        self.assertEqual(check("copies", flags.repeat([5] * 59 + [4], 0))[0], 4)
+        self.assertEqual(check("copies", np.c_[patients == 0, dummies].repeat(12, 0))[0], 11)
 
     def test_only_a_millionfold_square_beside_varying_rows_dominates(self):
         ratios = RANDOM.uniform(0.01, 0.1, 60)
