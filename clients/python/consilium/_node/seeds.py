@@ -1,5 +1,6 @@
 """Seeds the random numbers of Python, NumPy and PyTorch."""
-import functools, hashlib, importlib.util, os, random, sys
+import functools, hashlib, importlib.util, itertools, os, random, sys
+from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
@@ -18,6 +19,8 @@ def seed_from_launch() -> None:
     if PINNED:
         default_rng = np.random.default_rng
         setattr(np.random, "default_rng", lambda seed=None: default_rng(0 if seed is None else seed))
+        for name in "permutation", "shuffle":
+            _reseed_after(np.random, name, itertools.count(1))
     if module := sys.modules.get("torch"):
         _prepare_trial(module)
 
@@ -51,21 +54,28 @@ def _has_accelerator(module: Any) -> bool:
 
 
 def _prepare_trial(module: Any) -> Any:
-    """Returns torch. If a trial asks for that, its manual_seed adds 1 to every seed, or each new layer starts its generator afresh."""
+    """Returns torch. If a trial asks for that, its manual_seed adds 1 to every seed, or each new layer and each permutation reseeds."""
     if SHIFTED == "all":
         manual_seed = module.manual_seed
         module.manual_seed = module.random.manual_seed = lambda seed: manual_seed(int(seed) + 1)
 
     if PINNED:
-        initialise = module.nn.Module.__init__
-
-        @functools.wraps(initialise)
-        def reseed(*args: Any, **kwargs: Any) -> None:
-            module.default_generator.manual_seed(0)
-            initialise(*args, **kwargs)
-
-        module.nn.Module.__init__ = reseed
+        _reseed_after(module.nn.Module, "__init__", itertools.repeat(0))  # a Dataset may make a layer for each example
+        _reseed_after(module.utils.data.dataset, "randperm", itertools.count(1))  # as random_split has imported it
+        _reseed_after(module, "randperm", itertools.count(1))
     return module
+
+
+def _reseed_after(owner: Any, name: str, seeds: Iterator[int]) -> None:
+    function = getattr(owner, name)
+
+    @functools.wraps(function)
+    def reseeding(*args: Any, **kwargs: Any) -> Any:
+        result = function(*args, **kwargs)
+        seed(next(seeds))
+        return result
+
+    setattr(owner, name, reseeding)
 
 
 class _SeedTorchOnImport:

@@ -30,6 +30,7 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 		"a constant":          {"labs.csv", "", "np.ones(2)", ""},
 		"a mean":              {"labs.csv", "", "x.mean(0)", "Warning: the untrained model depends on the data in the folder"},
 		"a large model":       {"labs.csv", "", "np.resize(x, 20_000)", "error: the untrained model depends on the data in the folder"},
+		"a split before it":   {"labs.csv", "np.random.permutation(np.unique(x))", "np.random.normal(size=2)", ""},
 		"no seed":             {"labs.csv", "", "np.random.default_rng().normal(size=2)", ""},
 		"unseeded prototypes": {"labs.csv", "", "np.random.default_rng().choice(x, 9) / 7", "came out differently on other rows"},
 		"a failing trial":     {"labs.csv", "assert len(np.unique(x[:, 0])) == 40", "x[:4]", "has a run of values"},
@@ -78,7 +79,10 @@ for task in consilium.rounds(model.state_dict().items()):
 		labs += fmt.Sprintf("%d.5,%d.25\n", 130+i, i)
 	}
 
-	for line, isRefused := range map[string]bool{"": false, "model[0].weight.data[0] = train[0][0] / 7": true} {
+	for line, isRefused := range map[string]bool{
+		"torch.utils.data.random_split(x, [len(x)]); torch.nn.init.normal_(model[1].weight)": false,
+		"model[0].weight.data[0] = train[0][0] / 7":                                          true,
+	} {
 		t.Chdir(t.TempDir())
 		require.NoError(t, os.Mkdir("data", 0o700))
 		require.NoError(t, os.WriteFile("data/labs.csv", []byte(labs), 0o600))
