@@ -50,7 +50,7 @@ class Rules(unittest.TestCase):
     def test_equal_rows_of_dummies_are_no_copies_unless_chance_cannot_explain_them(self):
         patients = np.arange(601)
         dummies = np.c_[np.eye(15)[patients % 15], np.eye(2)[patients % 2]]
-        self.assertEqual(check("copies", dummies), [None] * 17)
+        self.assertEqual(check("copies", dummies) + check("copies", dummies[:600]), [None] * 34)
 
         flags = np.c_[np.arange(60) == 0, np.random.RandomState(1).rand(60, 30) < 0.3]
         self.assertEqual(check("copies", flags.repeat([5] * 59 + [4], 0))[0], 4)

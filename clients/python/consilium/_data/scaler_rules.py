@@ -67,7 +67,8 @@ def find_originals(x: np.ndarray) -> np.ndarray:
     """Marks the first of equal rows. In a narrow table of flags and scores it marks all, since different patients have equal rows there."""
     rows = np.ascontiguousarray(np.where(np.isnan(x), np.inf, x + 0.0))  # as bytes, NaN and 0 have several forms
     _, first, counts = np.unique(rows.view(f"V{rows.itemsize * rows.shape[1]}"), return_index=True, return_counts=True)
-    has_many_rows = len(first) >= MIN_DISTINCT_ROWS and (np.gcd.reduce(counts) > 1 or not _agree_by_chance(rows))
+    is_multiplied = np.gcd.reduce(counts) > 1 and np.ptp(counts) > 0  # equal counts may be those of a balanced design
+    has_many_rows = len(first) >= MIN_DISTINCT_ROWS and (is_multiplied or not _agree_by_chance(rows))
     is_varied = has_many_rows or np.count_nonzero(counts == 1) >= MIN_SINGLE_ROWS
     is_original = np.full(len(x), not is_varied and np.array_equal(rows / SCORE_STEP, np.round(rows / SCORE_STEP)))
     is_original[first] = True
