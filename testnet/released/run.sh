@@ -24,7 +24,8 @@ cf02d8b1 homes cli sweeps clients library secagg
 88bedf9d homes cli sweeps
 3daeb08f homes cli sweeps
 d09786e6 homes cli
-6395bfb9 names homes cli scripts"
+6395bfb9 homes cli scripts
+49ade4c7 names homes archives library scripts"
 
 refuse() { echo "run.sh: $*" >&2; exit 2; }
 [ "$(sed -n 's/^module //p' go.mod 2>/dev/null)" = consilium ] || refuse "run this in the project's root"
