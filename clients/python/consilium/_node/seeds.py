@@ -18,7 +18,7 @@ def seed_from_launch() -> None:
     seed(1 if SHIFTED else 0)
     if PINNED:
         default_rng = np.random.default_rng
-        setattr(np.random, "default_rng", lambda seed=None: default_rng(0 if seed is None else seed))
+        setattr(np.random, "default_rng", lambda seed=None: _pinned_generator() if seed is None else default_rng(seed))
         for name in "permutation", "shuffle":
             _reseed_after(np.random, name, itertools.count(1))
     if module := sys.modules.get("torch"):
@@ -76,6 +76,19 @@ def _reseed_after(owner: Any, name: str, seeds: Iterator[int]) -> None:
         return result
 
     setattr(owner, name, reseeding)
+
+
+def _pinned_generator() -> Any:
+    """Returns a stand-in for a generator without a seed, which is seeded again after each draw that may split the patients."""
+    seeds = itertools.count(1)
+
+    def draw(generator: Any, name: str, *args: Any, **kwargs: Any) -> Any:
+        result = getattr(np.random.Generator, name)(generator, *args, **kwargs)
+        generator.bit_generator.state = np.random.PCG64(next(seeds)).state
+        return result
+
+    methods = {name: functools.partialmethod(draw, name) for name in ("permutation", "shuffle", "choice", "integers", "random", "uniform")}
+    return type("Generator", (np.random.Generator,), methods)(np.random.PCG64(0))
 
 
 class _SeedTorchOnImport:

@@ -21,12 +21,12 @@ const (
 		"the model before the program reads the table, and take constants such as a mean from the dictionary or the literature"
 	initialFromFolder = "the untrained model depends on the data in the folder, and every hospital of the study would get it. Make " +
 		"the model before the program reads the folder, and pack public weights with --file"
+	initialDiffers   = "The untrained model came out differently on other rows. Check that the program does not make it from the patients."
 	initialUnchecked = "The untrained model goes to all members unchecked, since the program could not be tried on a part of the folder."
 )
 
-// initialCheck keeps the author's patients out of the untrained model. It starts the program again with half of the data and, if the
-// model then differs, once more with all, since a program may draw from a generator without a seed. Of such a program it can tell
-// nothing.
+// initialCheck keeps the author's patients out of the untrained model. It starts the program again with each half of the data, since one
+// half may have all the patients on whom the model depends, such as the first or the oldest.
 type initialCheck struct {
 	app    *cli.App
 	cfg    trainer.Config
@@ -34,9 +34,25 @@ type initialCheck struct {
 	start  trainer.Start
 	report *CheckReport
 
-	triesBothHalves bool // one half may have all the patients on whom the model depends, such as the oldest
-	trials          int
-	files           []reads.File // of the folder, with those that the latest trial has varied
+	isTestnet bool // the pack stays on this machine, so one half is enough, and a model without a seed is never refused
+	trials    int
+	files     []reads.File // of the folder, with those that the latest trial has varied
+}
+
+// verdict says how the untrained model of a part of the data compares with that of the whole.
+type verdict int
+
+const (
+	untried     verdict = iota // a launch has failed, or nothing could be varied
+	independent                // both halves give the same model
+	dependent                  // a half gives another model, and the whole gives the same one again
+	random                     // even the whole gives another model each time
+)
+
+// comparison is a verdict with the two models on which it rests.
+type comparison struct {
+	verdict
+	whole, half *trainer.Bundle
 }
 
 // run adds its doubts to the report. It returns an error for a model that must not be packed.
@@ -46,54 +62,81 @@ func (c *initialCheck) run(ctx context.Context) error {
 		return nil
 	}
 
-	other := c.inspectHalf(ctx, false)
-	if c.triesBothHalves && c.isSame(other) {
-		other = c.inspectHalf(ctx, true)
-	}
-	if isFolder && (other == nil || c.isSame(other) || c.differsOnlyByChance(ctx)) {
-		c.searchFolder(other != nil)
-		return nil
-	}
-	if c.isSame(other) {
-		return nil
+	// A generator without a seed hides a dependence. A random split of fewer patients feigns one, because it leaves the generator
+	// elsewhere for the weights that are drawn after it.
+	plain := c.compare(ctx)
+	pinned := plain
+	if plain.verdict == random || plain.verdict == dependent && isFolder {
+		pinned = c.comparePinned(ctx)
 	}
 
-	// The data are to blame only if others give another model, and the same give the same model.
-	c.report.Doubts = append(c.report.Doubts, "The untrained model came out differently on other rows. Check that the program does not "+
-		"make it from the patients.")
-	if other == nil || !c.isSame(c.inspect(ctx, c.cfg)) {
-		return nil
+	switch {
+	case isFolder && (plain.verdict == untried || pinned.verdict == independent):
+		c.searchFolder(plain.verdict != untried)
+	case plain.verdict == independent:
+	case plain.verdict == dependent:
+		return c.blame(plain)
+	case pinned.verdict == dependent && !c.isTestnet:
+		return c.blame(pinned)
+	case pinned.verdict == independent: // a table's program without a seed gets a draft, but no warning
+		c.report.Doubts = append(c.report.Doubts, initialDiffers)
+	default:
+		c.report.doubt(initialDiffers)
 	}
-	finding := initialFromTable
-	if isFolder {
-		finding = initialFromFolder
-	}
-
-	// A small model, which has Values, only gets a warning, because earlier releases have packed it. Fixed tensors never pass.
-	if c.bundle.Values != "" && other.Fixed == c.bundle.Fixed {
-		c.app.Progressf("Warning: %s.", finding)
-		return nil
-	}
-	return errors.New(finding)
+	return nil
 }
 
-func (c *initialCheck) isSame(other *trainer.Bundle) bool {
-	return other != nil && other.Untrained == c.bundle.Untrained && other.Fixed == c.bundle.Fixed
+// compare tries the halves of the data and, if one gives another model, the whole again.
+func (c *initialCheck) compare(ctx context.Context) comparison {
+	half := c.inspectHalf(ctx, false)
+	if c.isSame(half) && !c.isTestnet {
+		half = c.inspectHalf(ctx, true)
+	}
+
+	switch {
+	case half == nil:
+		return comparison{verdict: untried}
+	case c.isSame(half):
+		return comparison{verdict: independent}
+	case c.isSame(c.inspect(ctx, c.cfg)):
+		return comparison{dependent, c.bundle, half}
+	}
+	return comparison{verdict: random}
 }
 
-// differsOnlyByChance reports whether the whole folder and both its halves give one model once the library pins its generators. A random
-// split of fewer patients leaves a generator elsewhere, and so changes all weights that are drawn after it.
-func (c *initialCheck) differsOnlyByChance(ctx context.Context) bool {
+// comparePinned is compare for launches in which the library pins its generators.
+func (c *initialCheck) comparePinned(ctx context.Context) comparison {
 	pinned := *c
+	pinned.isTestnet = false
 	pinned.cfg.Command = append([]string{"/usr/bin/env", "CONSILIUM_PIN_SEEDS=1"}, c.cfg.Command...)
 	defer func() { c.trials = pinned.trials }()
 
 	whole := pinned.inspect(ctx, pinned.cfg)
 	if whole == nil {
-		return false
+		return comparison{verdict: untried}
 	}
 	pinned.bundle = whole
-	return pinned.isSame(pinned.inspectHalf(ctx, false)) && pinned.isSame(pinned.inspectHalf(ctx, true))
+	return pinned.compare(ctx)
+}
+
+// blame refuses a model that depends on the data. A small one, which has Values, only gets a warning, because earlier releases have
+// packed it. Fixed tensors never pass.
+func (c *initialCheck) blame(found comparison) error {
+	finding := initialFromTable
+	if c.cfg.DataFolder != "" {
+		finding = initialFromFolder
+	}
+
+	c.report.Doubts = append(c.report.Doubts, initialDiffers)
+	if c.bundle.Values == "" || found.half.Fixed != found.whole.Fixed {
+		return errors.New(finding)
+	}
+	c.app.Progressf("Warning: %s.", finding)
+	return nil
+}
+
+func (c *initialCheck) isSame(other *trainer.Bundle) bool {
+	return other != nil && other.Untrained == c.bundle.Untrained && other.Fixed == c.bundle.Fixed
 }
 
 // inspectHalf is inspect for one half of the data. It also returns nil for a folder in which nothing can be varied.

@@ -32,7 +32,11 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 		"a large model":       {"labs.csv", "", "np.resize(x, 20_000)", "error: the untrained model depends on the data in the folder"},
 		"a split before it":   {"labs.csv", "np.random.permutation(np.unique(x))", "np.random.normal(size=2)", ""},
 		"no seed":             {"labs.csv", "", "np.random.default_rng().normal(size=2)", ""},
-		"unseeded prototypes": {"labs.csv", "", "np.random.default_rng().choice(x, 9) / 7", "came out differently on other rows"},
+		"unseeded prototypes": {"labs.csv", "", "np.random.default_rng().choice(x, 9) / 7", "Warning: the untrained model depends"},
+		"many of them":        {"labs.csv", "", "np.random.default_rng().choice(x, 10_000) / 7", "error: the untrained model depends"},
+		"the first example":   {"labs.csv", "", "x[0] / 7", "Warning: the untrained model depends"},
+		"an unseeded split":   {"labs.csv", "g = np.random.default_rng(); g.permutation(np.unique(x))", "g.normal(size=2)", ""},
+		"no way to pin it":    {"labs.csv", "", "x[np.random.RandomState().choice(40, 9)] / 7", "Warning: The untrained model came out"},
 		"a failing trial":     {"labs.csv", "assert len(np.unique(x[:, 0])) == 40", "x[:4]", "has a run of values"},
 		"nothing to vary":     {"labs.own", "", "np.ones(2)", "goes to all members unchecked"},
 		"a patient in a name": {"labs.csv", scales, "np.ones(2)", "That of X[:, 1] may be"},
@@ -60,6 +64,38 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 		}
 		if isDoubted := c.want != "" && name != "nothing to vary"; err == nil && (r.Doubts != nil) != isDoubted {
 			t.Errorf("%s: got the doubts %q, want some: %v", name, r.Doubts, isDoubted)
+		}
+	}
+}
+
+func TestProgramCheckKeepsATablesPatientsOutOfThePack(t *testing.T) {
+	python := long.Torch(t)
+	labs := "sodium,urea\n"
+	for i := range 40 {
+		labs += fmt.Sprintf("%d.5,%d.25\n", 130+i, i)
+	}
+
+	for model, want := range map[string]string{
+		"np.random.default_rng().normal(size=20_000)": "",
+		"np.random.default_rng().choice(x, 9)":        "Warning: the untrained model depends on the patients in the table",
+		"np.random.default_rng().choice(x, 10_000)":   "error: the untrained model depends on the patients in the table",
+		"x[0]": "Warning: the untrained model depends on the patients in the table",
+	} {
+		t.Chdir(t.TempDir())
+		require.NoError(t, os.WriteFile("labs.csv", []byte(labs), 0o600))
+		text := "import consilium, numpy as np\nx = np.loadtxt('labs.csv', delimiter=',', skiprows=1)\n" +
+			"for task in consilium.rounds([('w', np.asarray(" + model + ", 'f4'))]):\n    task.answer(task.arrays(), 40)\n"
+		require.NoError(t, os.WriteFile("train.py", []byte(text), 0o600))
+
+		f := &CheckFlags{table: "labs.csv", Out: "program.toml", estimate: estimateFlags{hospitals: 4, line: 100}}
+		f.Command = []string{python, "train.py"}
+		f.Reads = "labs.csv"
+		var printed strings.Builder
+		_, err := checkProgram(t.Context(), &cli.App{Stdout: &printed, Stderr: &printed}, f)
+
+		got := fmt.Sprint(&printed, "error: ", err)
+		if !strings.Contains(got, want) || want == "" && (err != nil || strings.Contains(got, "The untrained model")) {
+			t.Errorf("%s: want %q in\n%s", model, want, got)
 		}
 	}
 }
