@@ -13,7 +13,7 @@ import (
 )
 
 // Version is the version of the program. CHANGELOG.md says what is in it.
-const Version = "0.16.0"
+const Version = "0.17.0"
 
 const agentPrefix = "hospital-node/" // followed by the version
 
