@@ -88,8 +88,7 @@ func TestALieCountsTrainingRounds(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for _, mode := range []string{Virtual, Sim} {
-		// The fault wrong-share would not do: its flipped bits give a valid sharing of another blind if they all happen to agree.
-		manifest := trainings(t, "bad-proof:2@train3:deal+1")["task"] + "scheme = \"shamir\"\n"
+		manifest := trainings(t, "wrong-share:2@train3:deal+1")["task"] + "scheme = \"shamir\"\n"
 		got, printed := runPrinting(t, "hospitals = 8\ntolerate_liars = 1\ntolerate_dropouts = 1\n"+manifest, mode)
 		if len(got) == 0 || got[0] != 3 {
 			t.Errorf("mode %s: the rounds %v lack the liar, want 3 first:\n%s", mode, got, printed)

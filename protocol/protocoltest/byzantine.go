@@ -129,8 +129,12 @@ func (s byzantineScheme) Deal(update protocol.Vector, seed protocol.Seed) (proto
 	}
 
 	if phase, ok := s.kinds[WrongShare]; ok && (phase == protocol.Deal || s.Scheme.MostAnswers() == 0) {
+		// Errors in all shares of a checked Shamir deal can lie on a polynomial themselves, and an error in one share cannot.
+		isChecked := s.Scheme.Name() == protocol.SchemeShamir && s.description.Thresholds.Liars > 0
 		for p, part := range body.Parts {
-			body.Parts[p] = corruptedSource{part}
+			if !isChecked || p == 1 {
+				body.Parts[p] = corruptedSource{part}
+			}
 		}
 	}
 	if phase, ok := s.kinds[BadProof]; ok && phase < protocol.Open && s.Scheme.Name() == protocol.SchemeMasked {

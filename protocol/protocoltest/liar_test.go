@@ -180,3 +180,23 @@ func TestOneHospitalThatCallsBoxesUseless(t *testing.T) {
 		}
 	}
 }
+
+// Errors of ±1 in all six shares would have been a valid sharing of another blind once in 32 deals.
+func TestWrongSharesAreAlwaysInconsistent(t *testing.T) {
+	cfg := protocol.Config{Self: 2}
+	cfg.Description = protocol.Description{Scheme: protocol.SchemeShamir, Thresholds: protocol.Thresholds{Parties: 6, Liars: 1}, Length: 2}
+	honest, err := scheme.New(cfg.Self, cfg.Description, nil)
+	require.NoError(t, err)
+	liar := Lying(&cfg, honest, map[string]protocol.Phase{WrongShare: protocol.Deal}, 0)
+
+	for i := range 256 {
+		seed := protocol.Seed{byte(i)}
+		deal, err := liar.Deal(protocol.Vector{1, 2}, seed)
+		require.NoError(t, err)
+		deal.Public, err = liar.Prove(deal, seed)
+		require.NoError(t, err)
+		if honest.Check(cfg.Self, deal) == nil {
+			t.Errorf("the deal of seed %d is valid", i)
+		}
+	}
+}
