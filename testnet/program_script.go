@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/internal/node/reads"
 	"consilium/internal/node/scriptpack"
@@ -33,7 +34,7 @@ func (r *manifestReader) readsFolders() bool {
 		return r.hasProgram() && scriptpack.Request{Reads: r.Reads, Tables: r.tableFiles()}.ReadsFolders()
 	}
 
-	text, _ := os.ReadFile(r.file.Path(r.Study.External.File)) // unpack reports what is wrong with it
+	text, _ := strict.ReadFile(r.file.Path(r.Study.External.File)) // unpack reports what is wrong with it
 	packed, err := trainer.ParseBundle(text)
 	return err == nil && packed.Reads.IsFolder()
 }

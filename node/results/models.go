@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/strict"
 	"consilium/model"
 	"consilium/model/analysis"
 	"consilium/model/report"
@@ -144,7 +145,7 @@ func readTrained(folder, file string) (*Trained, error) {
 
 	program := []byte(about.Program)
 	if about.Program == "" {
-		if program, err = os.ReadFile(filepath.Join(folder, modelfile.ProgramFile)); err != nil {
+		if program, err = strict.ReadFile(filepath.Join(folder, modelfile.ProgramFile)); err != nil {
 			return nil, err
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -31,7 +30,7 @@ const (
 func Beside(folder string) func(name string) ([]byte, error) {
 	return func(name string) ([]byte, error) {
 		if !strings.HasSuffix(name, tensorsExtension+refExtension) {
-			return os.ReadFile(filepath.Join(folder, name))
+			return strict.ReadFile(filepath.Join(folder, name))
 		}
 
 		name = strings.TrimSuffix(name, refExtension)

@@ -1,12 +1,31 @@
 package strict
 
-import "fmt"
+import (
+	"fmt"
+	"io"
+	"os"
+)
 
 // Limits of a TOML file, which may come from another hospital: the decoder's time and memory grow with the square of the depth.
 const (
 	maxBytes = 4 << 20
 	maxDepth = 20 // of brackets, and parts of a key
 )
+
+// ReadFile returns the text of a file for [TOML]. It refuses one beyond the limit without reading the rest, which may not fit into memory.
+func ReadFile(name string) ([]byte, error) {
+	file, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+
+	text, err := io.ReadAll(io.LimitReader(file, maxBytes+1))
+	if len(text) > maxBytes {
+		return nil, fmt.Errorf("%s is over the limit of %d bytes: check that it is the right file", name, maxBytes)
+	}
+	return text, err
+}
 
 // checkSize refuses a text that is too long or too deep for any file of this program, before it is decoded.
 func checkSize(text []byte) error {
