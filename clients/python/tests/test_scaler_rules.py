@@ -10,12 +10,12 @@ LABS = np.c_[RANDOM.randint(30, 90, 60), RANDOM.uniform(55, 110, 60).round(2), R
 FLAGS = LABS[:, 2:]
 
 
-def check(key, *fits):
+def check(key, *fits, table=""):
     """Returns that key of each column of the last fit."""
     earlier = []
     for x in fits:
         fit = {"columns": [{} for _ in x.T]}
-        earlier += scaler_rules.check(np.asarray(x, float), fit, earlier)
+        earlier += scaler_rules.check(np.asarray(x, float), fit, earlier, table)
     return [column.get(key) for column in fit["columns"]]
 
 
@@ -29,6 +29,18 @@ class Rules(unittest.TestCase):
                              (np.r_[LABS, LABS[[7] * 30]][:, 1:2], [1]), (LABS + 0.5, [None] * 4), (LABS[:0], [None] * 4)]:
             self.assertEqual(check("differing", LABS, second), want)
         self.assertEqual(check("differing", others, LABS[:, :1], LABS[:30], LABS), [0, 1, 1, 1])
+
+    def test_float32_hides_no_near_copy(self):
+        others = np.delete(LABS, 7, 0)
+        self.assertEqual(check("differing", LABS / 7, (others / 7).astype("f4")), [1] * 4)
+        self.assertEqual(check("differing", (LABS / 7).astype("f4"), others / 7), [1] * 4)
+
+    def test_doses_are_no_copies_if_the_table_has_them_as_often(self):
+        doses = np.r_[[0.1] * 30, [0.2] * 30, 2.7]
+        table = "note,dose\n" + "".join(f"text,{dose}\n" for dose in doses) + "text,\n"
+        for x, want in [(doses, None), (doses[5:].astype("f4"), None), (np.r_[doses, [2.7] * 8], 37), (doses * 3, 29)]:
+            self.assertEqual(check("copies", np.c_[x], table=table), [want])
+        self.assertEqual(check("copies", np.c_[doses]), [29])
 
     def test_a_near_copy_is_found_among_many_columns(self):
         wide = RANDOM.normal(size=(200, 300))

@@ -134,7 +134,7 @@ def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
     fits.append({"columns": own, "rows": len(x), "digest": digest.hexdigest()})
 
     if not study.scalers:  # the rules are checked before there are any figures
-        noted.scaled_columns += scaler_rules.check(x, fits[-1], noted.scaled_columns)
+        noted.scaled_columns += scaler_rules.check(x, fits[-1], noted.scaled_columns, study.rows)
 
     joint = study.scalers[len(fits) - 1:]
     if joint and len(joint[0]) == len(own):  # the node refuses other columns before any round

@@ -1,6 +1,7 @@
 """What the disclosure rules have to know about the rows of a scaler. node/trainer/scaler_rules.go sums it over the hospitals."""
 from __future__ import annotations
 
+import collections, contextlib, csv, functools, io
 from typing import Any
 
 import numpy as np
@@ -39,14 +40,18 @@ class Column:
         return bool(is_alone and count_uncommon(others) and largest**2 > DOMINANCE * np.square(others).sum())
 
     def differing_rows(self, other: Column) -> int | None:
-        """Returns by how many rows two columns differ, or None if they do not seem to describe the same patients."""
+        """Returns by how many rows two columns differ, or None if they do not seem to describe the same patients.
+
+        If a script scales its table, drops an outlier and scales the rest, the difference of the two totals is that patient's row."""
+        # Lab values are recognised in any order: one column is a part of the other, as after a split, or they share most of their rows.
         shared, here, there = np.intersect1d(self.levels, other.levels, assume_unique=True, return_indices=True)
         common = np.minimum(self.counts[here], other.counts[there])
         fewer, more = sorted([self._surplus(here, common), other._surplus(there, common)])
         if len(shared) >= MIN_SHARED_VALUES:
             return more if not fewer or 2 * more <= common.sum() else None
 
-        # Two flags often have nearly the same counts by chance, so they also need the same order.
+        # Two flags often have nearly the same counts by chance, so they also need the same order: a few cells are changed, as by
+        # clipping, or the shorter column is the longer one without some rows.
         short, long = sorted([self, other], key=lambda column: len(column.cells))
         if len(short.cells) == len(long.cells):
             changed = np.count_nonzero(~np.isclose(short.cells, long.cells, 0, 0, equal_nan=True))
@@ -63,16 +68,50 @@ class Column:
         return int(min(left.sum(), np.isin(self.originals, self.levels[left > 0]).sum()))
 
 
-def find_originals(x: np.ndarray) -> np.ndarray:
-    """Marks the first of equal rows. In a narrow table of flags and scores it marks all, since different patients have equal rows there."""
+def find_originals(x: np.ndarray, table: str = "") -> np.ndarray:
+    """Marks the first of equal rows, or all rows where different patients have equal ones. table is the hospital's, as CSV.
+
+    Oversampling turns the only patient with a dose into nine rows, which would pass for nine patients and let that dose be summed."""
     rows = np.ascontiguousarray(np.where(np.isnan(x), np.inf, x + 0.0))  # as bytes, NaN and 0 have several forms
     _, first, counts = np.unique(rows.view(f"V{rows.itemsize * rows.shape[1]}"), return_index=True, return_counts=True)
-    is_multiplied = np.gcd.reduce(counts) > 1 and np.ptp(counts) > 0  # equal counts may be those of a balanced design
+
+    # Rows with an age or a lab value hardly agree by chance, so equal ones are copies. So they are if every row occurs, say, 12 or 24
+    # times, although counts that are all equal may be those of a balanced design.
+    is_multiplied = np.gcd.reduce(counts) > 1 and np.ptp(counts) > 0
     has_many_rows = len(first) >= MIN_DISTINCT_ROWS and (is_multiplied or not _agree_by_chance(rows))
     is_varied = has_many_rows or np.count_nonzero(counts == 1) >= MIN_SINGLE_ROWS
-    is_original = np.full(len(x), not is_varied and np.array_equal(rows / SCORE_STEP, np.round(rows / SCORE_STEP)))
+
+    # Otherwise patients can share scores such as 0, 2.5 and 5, and doses such as 0.1 and 0.2 if the table has these as often.
+    is_original = np.full(len(x), not is_varied and _are_shared(rows, table))
     is_original[first] = True
     return is_original
+
+
+def _are_shared(rows: np.ndarray, table: str) -> bool:
+    """Reports whether each column has only scores, or has no value more often than one variable of the table has it."""
+    others = [_count_values(cells) for cells in rows.T if not np.array_equal(cells / SCORE_STEP, np.round(cells / SCORE_STEP))]
+    variables = _count_variables(table) if others else []
+    return all(any(not counts - variable for variable in variables) for counts in others)
+
+
+def _count_values(cells: np.ndarray) -> collections.Counter[float]:
+    return collections.Counter(_rounded(cells[np.isfinite(cells)]).tolist())
+
+
+@functools.lru_cache(1)
+def _count_variables(table: str) -> list[collections.Counter[float]]:
+    """Counts the values of each numeric variable."""
+    csv.field_size_limit(max(len(table), csv.field_size_limit()))  # free text may be long
+    found = []
+    for _, *cells in zip(*filter(None, csv.reader(io.StringIO(table)))):
+        with contextlib.suppress(ValueError):
+            found.append(_count_values(np.array([cell for cell in cells if cell], float)))
+    return found
+
+
+def _rounded(values: np.ndarray) -> np.ndarray:
+    """Values are compared as float32, to which a script may have converted some of them for PyTorch."""
+    return values.astype(np.float32).astype(float)
 
 
 def _agree_by_chance(rows: np.ndarray) -> bool:
@@ -82,10 +121,10 @@ def _agree_by_chance(rows: np.ndarray) -> bool:
     return all(len(share) <= MAX_LEVELS for share in shares) and bool(len(rows) * np.prod([share @ share for share in shares]) >= 1)
 
 
-def check(x: np.ndarray, fit: dict[str, Any], earlier: list[Column]) -> list[Column]:
+def check(x: np.ndarray, fit: dict[str, Any], earlier: list[Column], table: str = "") -> list[Column]:
     """Adds its findings to the summary of a fit to x, and returns the columns. The frame's header is limited, so zeros are left out."""
-    is_original = find_originals(x)
-    columns = [Column(cells.copy(), is_original) for cells in x.T]
+    is_original = find_originals(x, table)
+    columns = [Column(_rounded(cells), is_original) for cells in x.T]
     fit.update(checked=True, copies=int(np.count_nonzero(~is_original)))
 
     deciles, means = np.array([other.deciles for other in earlier]).reshape(-1, 9), np.array([other.mean for other in earlier])
