@@ -79,6 +79,13 @@ _MOVED = {
 }
 
 
+def allow_in_checkpoints(statistics: type) -> None:
+    """Lets torch.load read the Statistics of an earlier release. It knows a class by its module's name, and from 2.7 on takes others."""
+    torch = sys.modules.get("torch")
+    if torch and getattr(torch, "__version__", "") >= "2.7":  # PyTorch's versions compare by their numbers
+        torch.serialization.add_safe_globals([(statistics, "consilium.data_pooled.Statistics")])
+
+
 class Finder:
     """An import hook that answers an old name with the renamed module itself, so that both names share one state."""
 

@@ -1,6 +1,8 @@
 """The library's layers, its earlier names, and the kinds of its findings."""
-import ast, dataclasses, graphlib, importlib, os, pathlib, pickle, shutil, subprocess, sys, tempfile, unittest
+import ast, dataclasses, graphlib, importlib, io, os, pathlib, pickle, shutil, subprocess, sys, tempfile, unittest
+from unittest import mock
 
+import torch
 from torch import nn
 
 import consilium
@@ -62,6 +64,15 @@ class EarlierNames(unittest.TestCase):
         pickled = pickle.dumps(consilium.StandardScaler())
         self.assertIn(b"consilium.data_scaler", pickled)
         self.assertIs(type(pickle.loads(pickled)), consilium.StandardScaler)
+
+    def test_a_checkpoint_with_the_statistics_of_0_15_loads(self):
+        file = io.BytesIO()
+        with mock.patch.object(consilium.Statistics, "__module__", "consilium.data_pooled"):
+            torch.save(consilium.Statistics(300, 52.5), file)
+        if torch.__version__ >= "2.7":
+            torch.serialization.clear_safe_globals()
+            torch.serialization.add_safe_globals([consilium.Statistics])
+        self.assertEqual(torch.load(io.BytesIO(file.getvalue())).mean, 52.5)
 
 
 class State(unittest.TestCase):
