@@ -89,6 +89,9 @@ const splitFile = "split"
 type split string
 
 func (cfg Config) splitOf(model *initialModel, seed uint64, preprocessing []byte) split {
+	if model.Split == "" {
+		return ""
+	}
 	given := fmt.Appendf(nil, "%d %d %s %s", cfg.Number, seed, digest(cfg.Rows), preprocessing)
 	return split(digest(given) + " " + digest([]byte(model.Split)))
 }
