@@ -24,6 +24,9 @@ import (
 type proposedDictionary struct {
 	text    []byte // nil for a program that finds its own data
 	isGiven bool   // by --dictionary or as the home's own, rather than taken from a study
+	origin  string // completes "The dictionary is"
+
+	lost []string // the inputs of an earlier model for whose sake it has replaced the default
 
 	// A person has to read the parts that come from the hospital's table before they are sent.
 	isDrafted bool
@@ -34,7 +37,7 @@ type proposedDictionary struct {
 // givenDictionary reads the file of --dictionary.
 func givenDictionary(file string) (proposedDictionary, error) {
 	text, err := readDictionaryFile(file)
-	return proposedDictionary{text: text, isGiven: true}, err
+	return proposedDictionary{text: text, isGiven: true, origin: file}, err
 }
 
 // readDictionaryFile returns the text of a valid dictionary.
@@ -66,7 +69,7 @@ func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSp
 	if err != nil {
 		return proposedDictionary{}, cli.BadInput(err)
 	}
-	return proposedDictionary{text: []byte(draft.Dictionary), isDrafted: true, leftOut: draft.LeftOut}, nil
+	return proposedDictionary{text: []byte(draft.Dictionary), origin: "drafted from this hospital's table", isDrafted: true, leftOut: draft.LeftOut}, nil
 }
 
 // read returns the proposer's own table under this dictionary, which is that of the folder. There is no table if own is nil or cannot be
@@ -88,28 +91,49 @@ func (p proposedDictionary) read(ctx context.Context, f *studyFolder, own *table
 	return data
 }
 
-// findDictionary returns the dictionary of the flag, of the home or of its latest study, or else drafts one. A program at a hospital
-// without a table gets none, nor does one that reads a folder.
+// findDictionary returns the study's dictionary, and says where it comes from.
 func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, error) {
+	d, err := p.defaultDictionary(ctx)
+	if err == nil && p.design.kind == outcomeKind && !d.isGiven && !d.isDrafted {
+		d, err = p.keepInputs(ctx, d)
+	}
+	if err == nil && d.text != nil {
+		p.app.Progressf("The dictionary is %s.", d.origin)
+	}
+	return d, err
+}
+
+// defaultDictionary returns the dictionary of the flag, of the home or of its latest study, or else drafts one. A program at a hospital
+// without a table gets none, nor does one that reads a folder.
+func (p *flagProposal) defaultDictionary(ctx context.Context) (proposedDictionary, error) {
 	if file := p.design.keys.Dictionary; file != "" {
 		return givenDictionary(file)
 	}
-
 	if p.design.kind == programKind && p.Folder() != "" {
 		return proposedDictionary{}, nil
 	}
 
-	isOwn := cli.IsRegularFile(filepath.Join(p.Home, table.DictionaryFile))
+	own := filepath.Join(p.Home, table.DictionaryFile)
 	known, err := service.NewClient(p.Home).Dictionary(ctx)
-	if err == nil && !isOwn && p.design.isAdaptive() {
-		if studies, err := catalogue.Read(p.Home); err == nil { // else the proposal gives the reason
-			known = studies.LatestDictionaryOfAnyKind()
-		}
+	if err != nil || cli.IsRegularFile(own) && len(known) > 0 {
+		return proposedDictionary{text: known, isGiven: true, origin: own}, err
 	}
-	if err != nil || len(known) > 0 || p.design.kind == programKind && tables.None(p.Home) {
-		return proposedDictionary{text: known, isGiven: isOwn}, err
+	if latest := p.studies.LatestApproved(p.canLendDictionary); latest != nil {
+		return dictionaryOf(latest), nil
+	}
+	if len(known) > 0 || p.design.kind == programKind && tables.None(p.Home) {
+		return proposedDictionary{text: known, origin: "that of the latest study"}, nil
 	}
 	return p.draftFromTable(ctx, false)
+}
+
+// canLendDictionary reports whether a study's dictionary has the ranges that the design needs.
+func (p *flagProposal) canLendDictionary(e *catalogue.Entry) bool {
+	return p.design.isAdaptive() || !catalogue.LacksRanges(e.Study.Spec.Variables())
+}
+
+func dictionaryOf(e *catalogue.Entry) proposedDictionary {
+	return proposedDictionary{text: e.Dictionary(), origin: "that of the study " + e.String()}
 }
 
 func (p *flagProposal) draftFromTable(ctx context.Context, keepsSpelling bool) (proposedDictionary, error) {

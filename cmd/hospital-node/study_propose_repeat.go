@@ -2,9 +2,7 @@ package main
 
 import (
 	"bytes"
-	"cmp"
 	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -16,108 +14,74 @@ import (
 	"consilium/internal/model/outcome"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/node/newstudy"
-	"consilium/internal/node/reads"
 	"consilium/internal/node/snapshot"
 	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
-	"consilium/node/study"
-	"consilium/node/trainer"
 )
 
-// Flags without --dictionary take that of the latest study, which is among the files that the node compares. Once a later study has
-// added a variable, the node alone would no longer recognise a repeated line.
+// The node recognises a repeated request by its files. Flags can give other files than the first time, because they take the dictionary of
+// the latest study, and pack their program again.
 
-// findRepeated returns the files of the latest study that the typed design has given, if that was before variables were added to the
-// dictionary, or if it was a private --outcome. Otherwise it returns nil.
-func (p *flagProposal) findRepeated(ctx context.Context, typed design) map[string][]byte {
-	if p.Again || p.dictionary.isGiven || p.folder.dictionary == nil {
-		return nil
-	}
-	studies, err := catalogue.Read(p.Home)
-	if err != nil { // the proposal gives the reason
-		return nil
-	}
-
+// findRepeated returns the latest study that the typed design has given, or nil.
+func (p *flagProposal) findRepeated(ctx context.Context, typed design) *catalogue.Entry {
 	rewritten := map[string]*studyFolder{string(p.dictionary.text): p.folder} // by dictionary
-	for _, e := range slices.Backward(studies.Entries) {
-		spec := e.Study.Spec
-		if !e.Answers(catalogue.Request{Ask: true}) {
+	for _, e := range slices.Backward(p.studies.Entries) {
+		isSameDictionary := bytes.Equal(e.Dictionary(), p.dictionary.text)
+		if !e.Answers(catalogue.Request{Ask: true, Again: p.Again}) || !isSameDictionary && !p.outlivesDictionary(e) {
 			continue
 		}
 
-		// A private --outcome must not spend the budget again, whichever dictionary a later study has brought.
-		isExtended := extends(p.folder.dictionary, spec.Variables())
-		isPrivateOutcome := spec.Privacy != nil && typed.kind == outcomeKind
-		if !isExtended && !isPrivateOutcome {
-			continue
-		}
-
-		dictionary := e.Study.Proposal.Files[spec.Dictionary]
-		folder, tried := rewritten[string(dictionary)]
+		folder, tried := rewritten[string(e.Dictionary())]
 		if !tried {
-			folder = p.rewrite(ctx, typed, dictionary)
-			rewritten[string(dictionary)] = folder
+			folder, _ = p.rewrite(ctx, typed, e.Dictionary())
+			rewritten[string(e.Dictionary())] = folder
 			defer folder.remove()
 		}
-
-		switch {
-		case folder == nil || !folder.wasProposedAs(e):
-		case folder == p.folder:
-			return nil
-		case isExtended:
-			p.app.Progressf("The dictionary has gained variables since this command was first given.")
-			return e.Study.Proposal.Files
-		default:
-			p.app.Progressf("This command was first given with another dictionary.")
-			return e.Study.Proposal.Files
+		if folder != nil && folder.wasProposedAs(e, isSameDictionary) {
+			return e
 		}
 	}
 	return nil
 }
 
-// findSameProgram returns the files of the latest study with the folder's program, study file and dictionary, or nil. The node would not
-// recognise that study if the pack has gained keys or findings since, and a new doubt must not hide it.
-func (p *flagProposal) findSameProgram() map[string][]byte {
-	if p.folder.program == nil {
-		return nil
-	}
-	studies, err := catalogue.Read(p.Home)
-	if err != nil { // the proposal gives the reason
-		return nil
-	}
-
-	for _, e := range slices.Backward(studies.Entries) {
-		files := e.Study.Proposal.Files
-		hasDictionary := bytes.Equal(files[e.Study.Spec.Dictionary], p.dictionary.text)
-		if !hasDictionary || !e.Answers(catalogue.Request{Ask: true, Again: p.Again}) || !p.folder.wasProposedAs(e) {
-			continue
-		}
-		if stored, err := e.Study.Spec.ExternalPlan(e.Roster.Thresholds()); err == nil && trainAlike(stored.Bundle, p.folder.program) {
-			return files
-		}
-	}
-	return nil
-}
-
-// trainAlike reports whether two packs of the same sources have the same model and loop. These can also depend on a file outside the
-// pack, such as pretrained weights, or on the environment.
-func trainAlike(a, b *trainer.Bundle) bool {
-	if a.Untrained != b.Untrained || a.Fixed != b.Fixed {
+// outlivesDictionary reports whether a study still answers its line, although the default dictionary is another by now. A changed
+// definition alone is taken for a correction, and gives a new study.
+func (p *flagProposal) outlivesDictionary(e *catalogue.Entry) bool {
+	current, earlier := p.folder.dictionary, e.Study.Spec.Variables()
+	if p.Again || p.dictionary.isGiven || current == nil || earlier == nil {
 		return false
 	}
-	if a.Loop == nil || b.Loop == nil {
-		return a.Loop == b.Loop
+
+	isOutcome, isPrivate := p.design.kind == outcomeKind, e.Study.Spec.Privacy != nil
+	isSmaller := p.dictionary.added != nil || slices.ContainsFunc(earlier.Variables, func(v table.Variable) bool { return lacks(current, v) })
+	return extends(current, earlier) || isSmaller && (isOutcome || isPrivate) || isOutcome && isPrivate
+}
+
+// resend returns a stored study by proposing its own files.
+func (p *flagProposal) resend(ctx context.Context, e *catalogue.Entry) (*studycmd.Report, error) {
+	if !bytes.Equal(e.Dictionary(), p.dictionary.text) {
+		p.app.Progressf("This command was first given with another dictionary.")
+	} else if p.design.resolved != nil {
+		p.explain()
 	}
-	return a.Loop.HasStepsOf(b.Loop) && a.Loop.HasBatchesOf(b.Loop)
+
+	if p.folder.program != nil {
+		return p.sendWithBlobs(ctx, e.Study.Proposal.Files)
+	}
+	return p.send(ctx, e.Study.Proposal.Files)
+}
+
+// readStudies returns no studies for a home that cannot be read. The proposal gives the reason.
+func readStudies(home string) *catalogue.Catalogue {
+	studies, err := catalogue.Read(home)
+	if err != nil {
+		return catalogue.New(home)
+	}
+	return studies
 }
 
 // storedQuestions returns the questions of a home's studies, each once.
-func storedQuestions(home string) (all []string) {
-	studies, err := catalogue.Read(home)
-	if err != nil { // the proposal gives the reason
-		return nil
-	}
-
+func storedQuestions(studies *catalogue.Catalogue) (all []string) {
 	for _, e := range studies.Entries {
 		all = words.Add(all, studytext.InOrder(e.Study.Spec.Analysis)...)
 	}
@@ -131,12 +95,8 @@ func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equiva
 	if err != nil || *r.Proposed || p.design.resolved == nil {
 		return r, err
 	}
-	studies, err := catalogue.Read(p.Home)
-	if err != nil { // the study has been returned all the same
-		return r, nil
-	}
 
-	for _, e := range studies.Entries {
+	for _, e := range p.studies.Entries {
 		call, _ := nnetcall.Only(studytext.InOrder(e.Study.Spec.Analysis))
 		lack := p.design.describeLack(call)
 		if e.Hash != r.Hash || lack == "" {
@@ -178,48 +138,40 @@ func extends(d, earlier *table.Dictionary) bool {
 		reflect.DeepEqual(d.Populations, earlier.Populations)
 }
 
-// rewrite returns a copy of the study's folder under another dictionary, or nil if the design needs variables that this one lacks.
-func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []byte) *studyFolder {
+// rewrite returns a copy of the study's folder under another dictionary, with the model of --outcome. It returns nil if the
+// design needs variables that this dictionary lacks.
+func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []byte) (*studyFolder, *outcome.Model) {
 	folder, err := newStudyFolder(dictionary)
 	if err != nil {
-		return nil
+		return nil, nil
 	}
 
 	var own *table.Mapping
-	if folder.program = p.folder.program; folder.program != nil {
+	if typed.kind == programKind {
+		folder.program = p.folder.program
 		err = os.WriteFile(filepath.Join(folder.path, packedProgramFile), folder.program.Encode(), 0o600)
 	} else if typed.kind == outcomeKind {
 		own, _ = snapshot.Mapping(ctx, p.Home) // as in assemble
 	}
 	if err != nil || folder.writeStudy(&typed, proposedDictionary{text: dictionary}.read(ctx, folder, own)) != nil {
 		folder.remove()
-		return nil
+		return nil, nil
 	}
-	return folder
+	return folder, typed.resolved
 }
 
 // wasProposedAs reports whether a stored study has the folder's program and its study file, apart from the defaults that a node adds.
-func (f *studyFolder) wasProposedAs(e *catalogue.Entry) bool {
+// With another dictionary, the program has been tried on other variables, so only its sources can be compared.
+func (f *studyFolder) wasProposedAs(e *catalogue.Entry, isSameDictionary bool) bool {
+	needed := catalogue.SameSources
+	if isSameDictionary {
+		needed = catalogue.SameTraining
+	}
 	written, err := os.ReadFile(f.studyFile())
-	if err != nil || f.program != nil && !f.hasSourcesOf(e) {
+	if err != nil || f.program != nil && catalogue.CompareProgram(e.Study, f.program) < needed {
 		return false
 	}
 
 	wasWritten := func(text []byte) bool { return e.WasWrittenAs(text, newstudy.Keys{}) }
 	return wasWritten(written) || slices.ContainsFunc(f.equivalent, wasWritten)
-}
-
-// hasSourcesOf reports whether a stored study runs the folder's program. Their packs may differ, since the program was tried with other
-// variables.
-func (f *studyFolder) hasSourcesOf(e *catalogue.Entry) bool {
-	if e.Study.Spec.Kind() != study.Program {
-		return false
-	}
-	stored, err := e.Study.Spec.ExternalPlan(e.Roster.Thresholds())
-	return err == nil && describeSources(stored.Bundle) == describeSources(f.program)
-}
-
-// describeSources returns what a command's line and its files decide about a pack.
-func describeSources(b *trainer.Bundle) string {
-	return fmt.Sprint(b.Run, b.Files, b.Blobs, b.HashedValues > 0, cmp.Or(b.Reads, &reads.Spec{}).Path)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 func TestARepeatedLineOutlivesAnAddedVariable(t *testing.T) {
@@ -138,4 +140,68 @@ func TestTheProposerOfARespelledPrivateLineIsWarned(t *testing.T) {
 	if printed := f.run(exitOK, "study propose --home bern --outcome 'age > 71'"+flags); strings.Contains(printed, "the same:") {
 		t.Errorf("another threshold counts as asked before: %s", printed)
 	}
+}
+
+func TestASideStudyShrinksNoModel(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	only := func(names string) string {
+		return "[variable]\n" + strings.Join(regexp.MustCompile(`(?m)^(`+names+`) .*\n`).FindAllString(f.read("dictionary.toml"), -1), "")
+	}
+	f.write("side.toml", only("sex|readmitted"))
+	f.write("sex.toml", only("sex"))
+
+	f.propose("--ask 'table1(age)' --dictionary dictionary.toml --name ages")
+	f.repeats = map[string]string{}
+	for _, line := range []string{"--ask 'table1(age)' --privacy 1", "--outcome readmitted --without egfr"} {
+		f.repeats[line] = f.propose(line)
+	}
+	f.expect(f.run(exitOK, "study propose --home bern --outcome readmitted --without egfr"), "The dictionary is that of the study ask-")
+
+	// The second side study lacks even the outcome.
+	const network = "study propose --home bern --outcome readmitted --model mlp"
+	for _, side := range []string{"side.toml", "sex.toml"} {
+		f.propose("--ask 'table1(sex)' --dictionary " + side)
+		f.checkRepeats()
+
+		printed := f.run(exitInput, network+" --without bmi --name from-"+strings.TrimSuffix(side, ".toml"))
+		f.expect(printed, "lacks age,", "hba1c, sodium, ejection")
+		if draft := regexp.MustCompile(`ask-\w{6}/dictionary.toml`).FindString(printed); f.read(draft) != f.read("dictionary.toml") {
+			t.Errorf("the draft has another dictionary than the earlier model:\n%s", f.read(draft))
+		}
+	}
+
+	// Nothing is lost for another outcome, for inputs that the person leaves out or that the table lacks, or by a chosen dictionary.
+	f.expect(f.run(exitOK, network+" --dictionary side.toml --draft"), "The dictionary is side.toml")
+	f.propose("--ask 'table1(readmitted)' --dictionary side.toml")
+	f.run(exitOK, "study propose --home bern --outcome sex --draft")
+	f.run(exitOK, network+" --without age,smoker,bmi,hba1c,sodium,ejection,systolic,haemoglobin --draft")
+	f.write("bern/dictionary.toml", f.read("side.toml"))
+	f.expect(f.run(exitOK, network+" --draft"), "The dictionary is bern/dictionary.toml")
+	require.NoError(t, os.Remove(f.path("bern/dictionary.toml")))
+	f.write("fewer.csv", regexp.MustCompile(`(?m)^[^,]*,([^,]*),.*,([^,]*)$`).ReplaceAllString(f.read("bern.csv"), "$1,$2"))
+	f.run(exitOK, "data add fewer.csv --home bern")
+	f.run(exitOK, network+" --rounds 3 --draft")
+}
+
+func TestAPrivateProgramWithADoubtPaysOnce(t *testing.T) {
+	python := long.Torch(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	f.write("bern/config.toml", "program = '"+python+"'\n"+f.read("bern/config.toml"))
+	f.write("train.py", "import consilium, torch\nconsilium.fit(torch.nn.Linear(1, 2), inputs=['age'], outcome='readmitted')\n")
+	f.write("notes.txt", "Any file but source code is a doubt.")
+	f.write("narrow.toml", regexp.MustCompile(`(?m)^bmi .*\n`).ReplaceAllString(f.read("dictionary.toml"), ""))
+	f.propose("--ask 'table1(age)' --dictionary narrow.toml")
+
+	line := "--program '" + python + " train.py' --file notes.txt --privacy 3 --rounds 2"
+	draft := regexp.MustCompile(`program-\w{6}`).FindString(f.run(exitInput, "study propose --home bern "+line))
+	f.repeats = map[string]string{line: f.propose(draft + "/study.toml")}
+	require.NoError(t, os.RemoveAll(f.path(draft)))
+
+	f.propose("--ask 'table1(bmi)' --dictionary dictionary.toml")
+	f.checkRepeats()
 }

@@ -24,7 +24,7 @@ func (f *upFlags) keepEarlierDraft(ctx context.Context) {
 	if rosters == nil {
 		return
 	}
-	f.design.storedQuestions = storedQuestions(filepath.Dir(rosters[0]))
+	f.design.storedQuestions = storedQuestions(readStudies(filepath.Dir(rosters[0])))
 	if f.design.withoutDraft() != "" {
 		return
 	}

@@ -184,3 +184,36 @@ func TestTheDetailsOfRisksAreBehindAFold(t *testing.T) {
 	same(t, strings.Contains(lines, "The remedies are"), false)
 	same(t, strings.Contains(details, "The remedies are"), true)
 }
+
+func TestAPageThatWasOpenBeforeAnArchiveWasListedDoesNotApproveIt(t *testing.T) {
+	h := newHouse(t, Settings{})
+	anna := h.signIn(h.invite("Anna Weber", false))
+	configure := func(home, archives string) {
+		settings := "name = 'x'\nprogram = 'unix:/no/sandbox'\narchives = [" + archives + "]\n"
+		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte(settings), 0o600))
+	}
+	configure(h.proposer, "")
+	configure(h.home, "")
+	h.study = h.propose(map[string][]byte{
+		proposal.StudyFile: []byte("name = 'scans'\n[program]\nfile = 'p.toml'\n"),
+		"p.toml":           []byte("[[tensor]]\nname = 'w'\ndtype = 'F32'\n[[file]]\nname = 'a.py'\ntext = ''\n"),
+	}, "L. Keller")
+	page := "/studies/" + h.study
+	h.read(page, anna)
+	approve := func() string {
+		text, err := io.ReadAll(h.ask(page, url.Values{"answer": {"yes"}}, as(anna)).Body)
+		require.NoError(t, err)
+		return string(text)
+	}
+
+	// The open page refreshes its live parts, which shows nobody the new list.
+	configure(h.home, "'/srv/psychiatry'")
+	h.ask(page, nil, as(anna, "Live-Refresh", "1"))
+	same(t, strings.Contains(approve(), "/srv/psychiatry"), true)
+	same(t, h.mine(), "")
+
+	configure(h.home, "'/srv/psychiatry', '/srv/ct'")
+	same(t, strings.Contains(h.read(page, anna), "/srv/ct"), true)
+	approve()
+	same(t, h.mine(), "yes")
+}

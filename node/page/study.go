@@ -97,6 +97,12 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 		}
 	}
 
+	if r.Header.Get("Live-Refresh") == "" { // page.js replaces only the live parts, and the archives are not among them
+		if err := f.Provenance.NoteShown(); err != nil {
+			return err
+		}
+	}
+
 	v.MayWithdraw = !who.ReadOnly && f.Mine == "yes" && !f.State.Closed()
 	return p.write(w, "study", fr, v)
 }

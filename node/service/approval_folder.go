@@ -9,6 +9,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/node/reads"
+	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/proposal"
@@ -82,6 +83,45 @@ func (c folderChoice) checkReply(reply Reply, isDecided bool, state proposal.Sta
 	return walked, nil
 }
 
+// checkRepeat compares the folder of a repeated proposal with the one that its stored study reads. A proposer who has corrected the
+// folder must not believe that the correction holds, so it refuses while something can be done, and otherwise returns a warning.
+func (c folderChoice) checkRepeat(folder string, state proposal.State) (warnings []string, err error) {
+	if folder == "" || !c.isNeeded() {
+		return nil, nil
+	}
+	granted, _ := reads.Granted(c.dir()) // one that cannot be read is lost
+	if resolved, err := filepath.EvalSymlinks(folder); err == nil {
+		folder = resolved
+	}
+
+	approve := fmt.Sprintf("`hospital-node study approve %s --folder %s`", c.spec.Name, words.Shell(folder))
+	conflict := fmt.Sprintf("%s is already proposed, and reads %s instead of %s", c.spec.Name, granted, folder)
+	switch {
+	case folder == granted:
+		return nil, nil
+	case state.Closed():
+		return []string{fmt.Sprintf("That study has read %s, and --folder %s has no effect.", cmp.Or(granted, "its own folder"), folder)}, nil
+	case !reads.IsDir(granted):
+		return []string{fmt.Sprintf("That study lacks %s, and --folder has no effect here. Use %s.", cmp.Or(granted, "a folder"), approve)}, nil
+	case state == proposal.Running:
+		return nil, fmt.Errorf("%s. It has started: end it with `hospital-node study stop %s`, and propose it again", conflict, c.spec.Name)
+	}
+	return nil, fmt.Errorf("%s. To change its folder before it starts, use %s", conflict, approve)
+}
+
+// checkSeen refuses an approval that would open archives which were not listed when the study was last shown. Its error shows them.
+func (c folderChoice) checkSeen() error {
+	site, err := c.site()
+	if err != nil || !c.runsProgram() || !site.OpensUnseen(c.dir()) {
+		return nil // grant reports the error
+	}
+	if err := site.NoteShown(c.dir()); err != nil {
+		return explainNoRoom(c.Home, err)
+	}
+	return fmt.Errorf("nothing was approved, because the list of archives has grown since %s was last shown here. %s If you agree, "+
+		"approve it again", c.spec.Name, site.DescribeArchives())
+}
+
 // launchRule names, in the record, the rule that reads.Site.CheckApproval enforces.
 const launchRule = "hold the program until it is approved again"
 
@@ -132,6 +172,9 @@ func (c folderChoice) describe(p *catalogue.Provenance) {
 	}
 	site, _ := c.site() // the study cannot run without settings, and says so
 	p.Archives = site.DescribeArchives()
+	if dir := c.dir(); !studyfiles.IsDeleted(dir) {
+		p.OnShown = func() error { return site.NoteShown(dir) }
+	}
 	if !c.isNeeded() {
 		return
 	}

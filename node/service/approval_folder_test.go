@@ -111,6 +111,8 @@ func TestAStudyWaitsForAnApprovalThatNamesTheArchive(t *testing.T) {
 	f.answerAll("ecg", 1, 2)
 	f.look(0, shown.Hash, func(l *Listed) bool { return strings.Contains(l.Now, "whole archive /srv/ct") })
 
+	_, err = f.services[0].Show(t.Context(), shown.Hash, "")
+	require.NoError(t, err)
 	for range 2 { // the second allows nothing new
 		listed, err := f.services[0].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Person: "Anna Weber"})
 		require.NoError(t, err)
@@ -177,5 +179,101 @@ func TestAnApprovalWalksAnArchiveOnce(t *testing.T) {
 	require.NoError(t, s.grant(choice, folders[0], walked))
 	if size := f.read(0, shown.Hash).Provenance.FolderSize; !strings.Contains(size, "has 1 file ") {
 		t.Errorf("got %q, want the one file of the first walk", size)
+	}
+}
+
+func TestAnApprovalOpensNoArchiveThatWasNotShown(t *testing.T) {
+	f := newFederation(t, 3)
+	files, folders := f.folderStudy()
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	require.NoError(t, err)
+	f.look(1, shown.Hash, func(*Listed) bool { return true })
+
+	list := func(i int, archives string) {
+		settings := "name = 'x'\nprogram = 'unix:/no/sandbox'\narchives = [" + archives + "]\n"
+		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[i], "config.toml"), []byte(settings), 0o600))
+	}
+	approve := func(i int) error {
+		_, err := f.services[i].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Folder: folders[i]})
+		return err
+	}
+	expectRefusal := func(i int, archives string) {
+		t.Helper()
+		before, _ := record.Read(f.Homes[i])
+		mine := f.read(i, shown.Hash).Mine
+		if err := approve(i); err == nil || !strings.Contains(err.Error(), archives) {
+			t.Fatalf("the approval gives %v, want a refusal that shows %s", err, archives)
+		}
+
+		after, _ := record.Read(f.Homes[i])
+		isConsent := func(e record.Event) bool { return e.Kind == record.Lifted }
+		settings, _ := node.ReadSettings(f.Homes[i])
+		hold := reads.NewSite(f.Homes[i], settings.Program, settings.Archives).CheckApproval(node.StudyDir(f.Homes[i], shown.Spec.Hash()))
+		if f.read(i, shown.Hash).Mine != mine || slices.ContainsFunc(after[len(before):], isConsent) || hold == nil {
+			t.Fatalf("the refused approval has changed something: the hold is %v", hold)
+		}
+		require.NoError(t, approve(i))
+	}
+
+	// The proposer has seen its study without any archive. A folder inside those that were shown opens nothing more.
+	list(0, "'/srv/ct', '/srv/notes'")
+	expectRefusal(0, "/srv/ct and /srv/notes")
+	list(0, "'/srv/ct/2026'")
+	require.NoError(t, approve(0))
+	list(0, "'/srv'")
+	expectRefusal(0, "everything in /srv,")
+
+	list(1, "'/srv/ct'")
+	_, err = f.services[1].Show(t.Context(), shown.Hash, "")
+	require.NoError(t, err)
+	list(1, "'/srv/ct', '/srv/notes'")
+	expectRefusal(1, "/srv/ct and /srv/notes")
+
+	// A home that has never shown the study, or only with an earlier release, has no list to compare.
+	list(1, "'/srv/other'")
+	require.NoError(t, os.Remove(filepath.Join(node.StudyDir(f.Homes[1], shown.Spec.Hash()), "archives-shown")))
+	require.NoError(t, approve(1))
+
+	list(1, "'/srv'")
+	_, err = f.services[1].Answer(t.Context(), shown.Hash, Reply{Hash: shown.Hash, Reason: "too much"})
+	require.NoError(t, err)
+}
+
+func TestARepeatedProposalNeverIgnoresAnotherFolder(t *testing.T) {
+	f := newFederation(t, 3)
+	files, folders := f.folderStudy()
+	raw, cleaned, link := folders[0], folders[1], filepath.Join(t.TempDir(), "link")
+	require.NoError(t, os.Symlink(raw, link))
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: raw})
+	require.NoError(t, err)
+
+	for _, isFromFlags := range []bool{false, true} {
+		again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: link})
+		if err != nil || again.Hash != shown.Hash || again.Provenance.Changes != nil {
+			t.Fatalf("a link to the same folder gives %+v and %v, want the study", again, err)
+		}
+		_, err = f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: cleaned})
+		if got := fmt.Sprint(err); !strings.Contains(got, raw+" instead of "+cleaned) || !strings.Contains(got, "study approve ecg --folder") {
+			t.Errorf("another folder gives %v, want both paths and the command", err)
+		}
+	}
+
+	choice := folderChoice{f.services[0].place(), shown.Spec}
+	if _, err := choice.checkRepeat(cleaned, proposal.Running); err == nil || !strings.Contains(err.Error(), "study stop ecg") {
+		t.Errorf("a running study gives %v, want the command that stops it", err)
+	}
+	if warnings, err := choice.checkRepeat(cleaned, proposal.Finished); err != nil || !strings.Contains(fmt.Sprint(warnings), raw) {
+		t.Errorf("a finished study gives %q and %v, want a warning", warnings, err)
+	}
+	if warnings, err := choice.checkRepeat("", proposal.Asked); err != nil || warnings != nil {
+		t.Errorf("a request without a folder gives %q and %v, want nothing", warnings, err)
+	}
+
+	require.NoError(t, os.RemoveAll(raw))
+	for _, isFromFlags := range []bool{false, true} {
+		again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: cleaned})
+		if err != nil || !strings.Contains(fmt.Sprint(again.Provenance.Changes), "study approve ecg --folder") {
+			t.Errorf("without the stored folder, another gives %+v and %v, want a warning", again, err)
+		}
 	}
 }

@@ -2,6 +2,8 @@ package service
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -49,4 +51,41 @@ func TestBatchNormStaysLocalBesideAMemberOn0150(t *testing.T) {
 			t.Errorf("a proposal with that argument gives %v, want the older member's name", err)
 		}
 	})
+}
+
+func TestEverybodyIsToldOfScalersThatLoseTheirChecks(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		for _, home := range f.Homes {
+			require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = 'x'\nprogram = 'sh'\n"), 0o600))
+		}
+		expect := func(name, keys string, isTold bool) {
+			shown, err := f.services[0].Propose(t.Context(), Wanted{Files: programFiles(name, "", keys)})
+			require.NoError(t, err)
+			f.look(1, shown.Hash, func(*Listed) bool { return true })
+
+			read := f.read(1, shown.Hash).Provenance.Short
+			if strings.Contains(shown.Text, "lacks three checks") != isTold || strings.Contains(read, "scalers are not checked") != isTold {
+				t.Errorf("%s: want a warning: %v. The proposer reads\n%s\nand an approver\n%s", name, isTold, shown.Text, read)
+			}
+		}
+		const scaler = "scalers = [['age']]\nchecks_scalers = true\n"
+		expect("current", scaler, false)
+
+		time.Sleep(time.Second)
+		f.end(2)
+		f.announce(0, 2, "0.15.0")
+		expect("mixed", scaler, true)
+		expect("unscaled", "", false)
+	})
+}
+
+// programFiles returns a study with further keys below [program], and in its pack.
+func programFiles(name, programKeys, packKeys string) map[string][]byte {
+	return map[string][]byte{
+		proposal.StudyFile: fmt.Appendf(nil, "name = %q\n[program]\nfile = 'p.toml'\n%s", name, programKeys),
+		"p.toml":           []byte("metrics = ['loss']\n" + packKeys + "[[tensor]]\nname = 'w'\ndtype = 'F32'\n[[file]]\nname = 'a.py'\ntext = ''\n"),
+	}
 }

@@ -16,7 +16,6 @@ import (
 	"consilium/internal/node/newstudy"
 	"consilium/model/table"
 	"consilium/node/proposal"
-	"consilium/node/study"
 )
 
 // findOrPrepare returns the latest stored study that answers a request. If there is none it returns nil, after adding this hospital's
@@ -42,7 +41,7 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 
 	for _, e := range slices.Backward(reusable) {
 		if r.matches(e) {
-			return s.showStored(ctx, e, w.Draft)
+			return s.showStored(ctx, e, w)
 		}
 	}
 
@@ -57,8 +56,8 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 }
 
 // showStored returns a stored study in answer to a request, with what has changed since.
-func (s *Service) showStored(ctx context.Context, e *catalogue.Entry, isDraft bool) (shown *Shown, err error) {
-	if isDraft { // its author may have no access to the patients, on whom even the time that Read takes depends
+func (s *Service) showStored(ctx context.Context, e *catalogue.Entry, w *Wanted) (shown *Shown, err error) {
+	if w.Draft { // its author may have no access to the patients, on whom even the time that Read takes depends
 		shown, err = s.showListing(ctx, e.Hash)
 	} else {
 		shown, err = s.Read(ctx, e.Hash, "")
@@ -71,9 +70,18 @@ func (s *Service) showStored(ctx context.Context, e *catalogue.Entry, isDraft bo
 	if !slices.EqualFunc(e.Roster.Keys(), s.hospital.Roster.Keys(), func(a, b ed25519.PublicKey) bool { return a.Equal(b) }) {
 		shown.Provenance.Changes = []string{"The members have changed since."}
 	}
-	if !isDraft {
+	if !w.Draft {
 		shown.Provenance.Changes = append(shown.Provenance.Changes, describeNewerTable(ctx, s.hospital.Home, shown.Provenance.Entry)...)
 	}
+
+	place := s.place()
+	place.Roster = e.Roster
+	place.Self = e.Self
+	warnings, err := folderChoice{place, e.Study.Spec}.checkRepeat(w.Folder, shown.State)
+	if err != nil {
+		return nil, err
+	}
+	shown.Provenance.Changes = append(shown.Provenance.Changes, warnings...)
 	return shown, nil
 }
 
@@ -97,19 +105,11 @@ func (r *repetition) matches(e *catalogue.Entry) bool {
 		return r.lacksDictionary() || bytes.Equal(stored[r.keys.Dictionary], r.Files[r.keys.Dictionary])
 	}
 
-	written := maps.Clone(stored)
-	written[proposal.StudyFile] = r.Files[proposal.StudyFile]
-	if r.keys.Name != "" && r.keys.Name != e.Name || !r.lacksDictionary() && !areSameFiles(e.Study.Spec, written, r.Files) {
+	// The study file is compared last, because the node has added defaults to it.
+	written := maps.Clone(r.Files)
+	written[proposal.StudyFile] = stored[proposal.StudyFile]
+	if r.keys.Name != "" && r.keys.Name != e.Name || !r.lacksDictionary() && !catalogue.HasFiles(e.Study, written) {
 		return false
 	}
-	return isProposalOf(written[proposal.StudyFile])
-}
-
-// areSameFiles reports whether a request has the files of a stored study, whose program a later release may have packed again.
-func areSameFiles(spec *study.Study, stored, sent map[string][]byte) bool {
-	if spec.Kind() == study.Program && isRepacked(stored[spec.External.File], sent[spec.External.File]) {
-		stored = maps.Clone(stored)
-		stored[spec.External.File] = sent[spec.External.File]
-	}
-	return maps.EqualFunc(stored, sent, bytes.Equal)
+	return isProposalOf(r.Files[proposal.StudyFile])
 }

@@ -2,6 +2,7 @@ package service
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -18,8 +19,11 @@ import (
 // that study's model to the files, and returns what else the name could mean. It refuses a model that does not fit the program.
 func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte) (namesakes []catalogue.Namesake, err error) {
 	spec, err := (&proposal.Proposal{Files: files}).Parse(protocol.Hash{})
-	if err != nil || spec.Start == "" {
+	if err != nil {
 		return nil, nil // the caller parses again and reports the error
+	}
+	if spec.Start == "" {
+		return nil, checkUntrainedValidation(spec)
 	}
 
 	ref := spec.StartModel()
@@ -47,6 +51,16 @@ func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte
 		_, err = plan.ReadStart(ref.In(s.hospital.Home))
 	}
 	return namesakes, err
+}
+
+// checkUntrainedValidation refuses a study without `start` that could never begin: a validation sums no statistics of its own.
+func checkUntrainedValidation(spec *study.Study) error {
+	keys := programKeys(spec)
+	if spec.Kind() != study.Program || !spec.External.Validate || !keys.IsDefined("scalers") && !keys.IsDefined("pooled") {
+		return nil
+	}
+	return errors.New("a validation takes the figures of consilium.StandardScaler and consilium.pooled from a trained model: name one " +
+		"with start, or write the figures into the program")
 }
 
 // checkHeldOut refuses a validation on more test patients than the training of its model has held out. Test sets are nested, so any

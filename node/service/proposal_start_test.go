@@ -85,3 +85,17 @@ func TestValidationKnowsTheTrainingPatients(t *testing.T) {
 		t.Errorf("%d patients are validated, and the training has marked %v", j.Patients.Rows, counts)
 	}
 }
+
+func TestAValidationOfAScalerNeedsATrainedModel(t *testing.T) {
+	f := newFederation(t, 3)
+	for keys, isRefused := range map[[2]string]bool{
+		{"validate = true\n", "scalers = [['age']]\n"}: true,
+		{"validate = true\n", ""}:                      false,
+		{"", "scalers = [['age']]\n"}:                  false,
+	} {
+		_, err := f.services[0].Propose(t.Context(), Wanted{Files: programFiles("check", keys[0], keys[1]), Draft: true})
+		if (err != nil) != isRefused || isRefused && !strings.Contains(err.Error(), "name one with start") {
+			t.Errorf("the keys %q give %v, want a refusal: %v", keys, err, isRefused)
+		}
+	}
+}

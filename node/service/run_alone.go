@@ -180,6 +180,9 @@ func (s *Service) approveAgain(ctx context.Context, p *proposal.Study, reply Rep
 	if _, err := folder.checkReply(reply, true, proposal.Finished); err != nil {
 		return nil, err
 	}
+	if err := folder.checkSeen(); err != nil {
+		return nil, err
+	}
 	if err := s.recordConsents(p, reply); err != nil {
 		return nil, err
 	}

@@ -15,9 +15,14 @@ func (b *Bundle) ReadStart(path string) ([]byte, error) {
 }
 
 // ReadStart is [Bundle.ReadStart] with a further check for a validation: it refuses a model that was trained with another coding of
-// the variables. A training may start from such a model, since it adapts to the new coding.
+// the variables, or that lacks the program's statistics. A training may start from such a model, since it adapts to the new coding.
 func (p Plan) ReadStart(path string) ([]byte, error) {
-	values, _, err := p.readStart(path, p.Validate)
+	values, metadata, err := p.readStart(path, p.Validate)
+	if err == nil && p.Validate {
+		recorded := decodePreprocessing([]byte(metadata[keyPreprocessing]))
+		recorded.Pooled = p.recordedPooled(recorded.Pooled)
+		err = p.checkPooledAtStart(recorded)
+	}
 	return values, err
 }
 

@@ -28,8 +28,8 @@ type File struct {
 var weightExtensions = []string{".pth", ".safetensors", ".ckpt", ".onnx"}
 
 // NewView halves the rows of delimited text, as HalveRows does, and gives every second other file the contents of a sibling. With others
-// set, it keeps the other half. It writes the halved texts into scratch, and ignores pretrained models.
-func NewView(folder, scratch string, others bool) (*View, error) {
+// set, it keeps the other half. It writes the halved texts into scratch, and ignores pretrained models and the public files.
+func NewView(folder, scratch string, others bool, public ...os.FileInfo) (*View, error) {
 	entries, err := list(folder)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,8 @@ func NewView(folder, scratch string, others bool) (*View, error) {
 		if !e.IsDir() && !isLinked {
 			budget -= e.Size()
 		}
-		all = append(all, viewEntry{entry: e, shown: e, isLinked: isLinked})
+		isPublic := slices.ContainsFunc(public, func(info os.FileInfo) bool { return os.SameFile(info, e.FileInfo) })
+		all = append(all, viewEntry{entry: e, shown: e, isLinked: isLinked, isPublic: isPublic})
 	}
 	for i := range all {
 		switch e := &all[i]; {
@@ -84,14 +85,14 @@ func NewView(folder, scratch string, others bool) (*View, error) {
 // viewEntry is an entry of a folder, with the one that a stage gets in its place.
 type viewEntry struct {
 	entry
-	shown              entry
-	isLinked, isVaried bool
+	shown                        entry
+	isLinked, isPublic, isVaried bool
 }
 
 func (e *viewEntry) extension() string { return strings.ToLower(path.Ext(e.name)) }
 
 func (e *viewEntry) isData() bool {
-	return !e.IsDir() && e.Size() > 0 && !slices.Contains(weightExtensions, e.extension())
+	return !e.IsDir() && !e.isPublic && e.Size() > 0 && !slices.Contains(weightExtensions, e.extension())
 }
 
 // halve does nothing unless the file is delimited text with several rows.

@@ -26,6 +26,7 @@ type Request struct {
 	Dir      string // in which the command starts
 	Command  []string
 	Files    []string // to pack, relative to Dir
+	Declared []string // those of Files that the author has named with --file, which may declare a file of the folder public
 	Reads    string   // the value of --reads
 	Settings []string // as NAME=VALUE
 
@@ -41,6 +42,8 @@ type Request struct {
 type Pack struct {
 	*trainer.Bundle
 	Notes, Warnings []string
+
+	Public map[string]os.FileInfo // by the author's name for them, the files of the folder that are declared to have no patients
 }
 
 // initialSuffix ends the name of the untrained model that an earlier packing has left.
@@ -151,7 +154,8 @@ func (r Request) Pack(ctx context.Context) (p *Pack, err error) {
 	}
 	p.Reads.Folders = s.expectedFolders(p.Reads.Path)
 
-	files := slices.Concat(r.Files, s.configs)
+	p.Public = r.findPublic(p.Reads)
+	files := slices.DeleteFunc(slices.Concat(r.Files, s.configs), func(name string) bool { return p.Public[name] != nil })
 	for _, word := range p.Run {
 		if filepath.IsAbs(word) && filepath.Ext(word) == ".py" {
 			return nil, fmt.Errorf("%s cannot be packed by its absolute path: start the command in the script's folder", word)
@@ -163,6 +167,31 @@ func (r Request) Pack(ctx context.Context) (p *Pack, err error) {
 	err = p.AddFiles(r.Dir, distinct(slices.Concat(s.modules, r.withoutData(p, files))))
 	p.hideHeaders()
 	return p, err
+}
+
+// findPublic returns the single files of the folder that Declared names, by their own path or by that at which the program opens them.
+func (r Request) findPublic(spec *reads.Spec) map[string]os.FileInfo {
+	if !spec.IsFolder() {
+		return nil
+	}
+
+	public := map[string]os.FileInfo{}
+	folder := reads.Locate(r.Tables[0], spec.Path)
+	for _, name := range r.Declared {
+		file := name
+		if below, err := filepath.Rel(spec.Path, name); err == nil && filepath.IsLocal(below) && !account.Within(folder, name) {
+			file = filepath.Join(folder, below)
+		}
+		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && account.Within(folder, file) && !IsSourceCode(name) {
+			public[name] = info
+		}
+	}
+	return public
+}
+
+// IsSourceCode reports whether a file's name is that of a program's source.
+func IsSourceCode(name string) bool {
+	return slices.Contains([]string{".py", ".r", ".sh", ".jl"}, strings.ToLower(path.Ext(name)))
 }
 
 // hideHeaders renames the empty columns that the program does not name. The pack would otherwise tell all members what else the author's
@@ -281,7 +310,7 @@ func (r Request) withoutData(p *Pack, files []string) []string {
 	if p.Reads.IsFolder() { // it may share its place with the program
 		found, _ := os.ReadDir(reads.Locate(r.Tables[0], p.Reads.Path))
 		for _, d := range found {
-			if !slices.Contains([]string{".py", ".r", ".sh", ".jl"}, strings.ToLower(path.Ext(d.Name()))) {
+			if !IsSourceCode(d.Name()) {
 				data = append(data, filepath.Join(r.Dir, p.Reads.Path, d.Name()))
 			}
 		}

@@ -51,7 +51,7 @@ var table = map[Class]*regexp.Regexp{
 	),
 	Result: anyOf(
 		`result`, // which members that were offline fetch
-		`data-folder`, `archives`, `changed-originals`, `held`, `scaler-digest`,
+		`data-folder`, `archives(-shown)?`, `changed-originals`, `held`, `scaler-digest`,
 		`state`, `known`, `result\.json`, `ended\.json`, `stopped\.json`,
 		`(own|own-\d+|fixed)\.safetensors`,
 		`(history|here|metric-gaps)\.jsonl`, `(attendance|waits|left-out|remarks)\.json`, `(clipped|out-of-range|local-fit)\.txt`,

@@ -1,13 +1,17 @@
 package programcmd
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"regexp"
 	"slices"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/words"
 	"consilium/internal/node/packcheck"
 	"consilium/internal/node/reads"
 	"consilium/node/trainer"
@@ -20,7 +24,12 @@ const (
 	initialFromTable = "the untrained model depends on the patients in the table, and every hospital of the study would get it. Make " +
 		"the model before the program reads the table, and take constants such as a mean from the dictionary or the literature"
 	initialFromFolder = "the untrained model depends on the data in the folder, and every hospital of the study would get it. Make " +
-		"the model before the program reads the folder, and pack public weights with --file"
+		"the model before the program reads the folder. Only if it starts from a file there that has no patients, such as published word " +
+		"vectors, declare that file public with --file"
+	initialFromBatch = "the program has run the model on some data before the training, which has moved its running statistics, and every " +
+		"hospital of the study would get them. Call model.eval() before such a forward pass, and model.train() after it"
+	initialHashesDiffer = "Warning: frozen tensors depend on the data. Only their hashes are sent, but a hospital whose program makes other " +
+		"values cannot take part."
 	initialDiffers   = "The untrained model came out differently on other rows. Check that the program does not make it from the patients."
 	initialUnchecked = "The untrained model goes to all members unchecked, since the program could not be tried on a part of the folder."
 )
@@ -34,9 +43,12 @@ type initialCheck struct {
 	start  trainer.Start
 	report *CheckReport
 
-	isTestnet bool // the pack stays on this machine, so one half is enough, and a model without a seed is never refused
-	trials    int
-	files     []reads.File // of the folder, with those that the latest trial has varied
+	isTestnet bool                   // the pack stays on this machine, so one half is enough, and a model without a seed is never refused
+	public    map[string]os.FileInfo // files that the trials neither vary nor search
+
+	trials       int
+	hashesDiffer bool         // a trial has had other frozen tensors among those that stay at the hospitals
+	files        []reads.File // of the folder, with those that the latest trial has varied
 }
 
 // verdict says how the untrained model of a part of the data compares with that of the whole.
@@ -62,9 +74,17 @@ func (c *initialCheck) run(ctx context.Context) error {
 		return nil
 	}
 
+	if len(c.public) > 0 {
+		c.report.doubt(fmt.Sprintf("--file declares %s public. It is not packed, but all members get whatever values the untrained model "+
+			"takes from it, before they approve. Make sure that it has no patients.", words.And(slices.Sorted(maps.Keys(c.public)))))
+	}
+
 	// A generator without a seed hides a dependence. A random split of fewer patients feigns one, because it leaves the generator
 	// elsewhere for the weights that are drawn after it.
 	plain := c.compare(ctx)
+	if c.hashesDiffer {
+		c.app.Progressf("%s", initialHashesDiffer)
+	}
 	pinned := plain
 	if plain.verdict == random || plain.verdict == dependent && isFolder {
 		pinned = c.comparePinned(ctx)
@@ -74,10 +94,10 @@ func (c *initialCheck) run(ctx context.Context) error {
 	case isFolder && (plain.verdict == untried || pinned.verdict == independent):
 		c.searchFolder(plain.verdict != untried)
 	case plain.verdict == independent:
+	case pinned.verdict == dependent && (plain.verdict == dependent || !c.isTestnet):
+		return c.blame(pinned)
 	case plain.verdict == dependent:
 		return c.blame(plain)
-	case pinned.verdict == dependent && !c.isTestnet:
-		return c.blame(pinned)
 	case pinned.verdict == independent: // a table's program without a seed gets a draft, but no warning
 		c.report.Doubts = append(c.report.Doubts, initialDiffers)
 	default:
@@ -120,23 +140,61 @@ func (c *initialCheck) comparePinned(ctx context.Context) comparison {
 }
 
 // blame refuses a model that depends on the data. A small one, which has Values, only gets a warning, because earlier releases have
-// packed it. Fixed tensors never pass.
+// packed it. Frozen values that travel never pass.
 func (c *initialCheck) blame(found comparison) error {
+	shared, frozen := differingTensors(found.whole, found.half)
 	finding := initialFromTable
-	if c.cfg.DataFolder != "" {
+	switch {
+	case frozen == nil && !slices.ContainsFunc(shared, func(name string) bool { return !runningStatistic.MatchString(name) }):
+		finding = initialFromBatch
+	case c.cfg.DataFolder != "":
 		finding = initialFromFolder
 	}
+	finding += ". The trial has changed " + listTensors(slices.Concat(shared, frozen))
 
 	c.report.Doubts = append(c.report.Doubts, initialDiffers)
-	if c.bundle.Values == "" || found.half.Fixed != found.whole.Fixed {
+	if c.bundle.Values == "" || frozen != nil {
 		return errors.New(finding)
 	}
 	c.app.Progressf("Warning: %s.", finding)
 	return nil
 }
 
+var runningStatistic = regexp.MustCompile(`\b(running_mean|running_var|num_batches_tracked)$`)
+
+// differingTensors names the tensors that travel with the study, and have other values in a second bundle.
+func differingTensors(a, b *trainer.Bundle) (shared, frozen []string) {
+	differing := func(tensors []trainer.Tensor, x, y []byte) (names []string) {
+		for _, t := range tensors {
+			n := 4 * t.Size()
+			if len(x) != len(y) || !bytes.Equal(x[:n], y[:n]) {
+				names = append(names, t.Name)
+			}
+			x, y = x[n:], y[min(n, len(y)):]
+		}
+		return names
+	}
+
+	fixed := slices.DeleteFunc(slices.Clone(a.Local), func(t trainer.Tensor) bool { return t.Kind != "fixed" })
+	x, y := a.UntrainedValues(), b.UntrainedValues()
+	return differing(a.Tensors, x[0], y[0]), differing(fixed, x[1], y[1])
+}
+
+func listTensors(names []string) string {
+	const maxListed = 3
+	if more := len(names) - maxListed; more > 1 {
+		names = append(names[:maxListed], fmt.Sprint(more, " more tensors"))
+	}
+	return words.Printable(words.And(names))
+}
+
+// isSame reports whether another launch has made the same values to send.
 func (c *initialCheck) isSame(other *trainer.Bundle) bool {
-	return other != nil && other.Untrained == c.bundle.Untrained && other.Fixed == c.bundle.Fixed
+	if other == nil || !slices.EqualFunc(other.UntrainedValues(), c.bundle.UntrainedValues(), bytes.Equal) {
+		return false
+	}
+	c.hashesDiffer = c.hashesDiffer || other.Fixed != c.bundle.Fixed
+	return true
 }
 
 // inspectHalf is inspect for one half of the data. It also returns nil for a folder in which nothing can be varied.
@@ -154,7 +212,7 @@ func (c *initialCheck) inspectHalf(ctx context.Context, others bool) *trainer.Bu
 		return nil
 	}
 	defer os.RemoveAll(scratch)
-	view, err := reads.NewView(cfg.DataFolder, scratch, others)
+	view, err := reads.NewView(cfg.DataFolder, scratch, others, slices.Collect(maps.Values(c.public))...)
 	if err != nil {
 		return nil
 	}

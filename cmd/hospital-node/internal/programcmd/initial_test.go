@@ -128,8 +128,58 @@ for task in consilium.rounds(model.state_dict().items()):
 		f.Command = []string{python, "train.py"}
 		f.Reads = "data"
 		r, err := checkProgram(t.Context(), &cli.App{Stdout: io.Discard, Stderr: io.Discard}, f)
-		if isRefused && fmt.Sprint(err) != initialFromFolder || !isRefused && (err != nil || r.Doubts != nil) {
+		if isRefused && !strings.HasPrefix(fmt.Sprint(err), initialFromFolder) || !isRefused && (err != nil || r.Doubts != nil) {
 			t.Errorf("with %q: got %+v and the error %v, want a refusal: %v", line, r, err, isRefused)
+		}
+	}
+}
+
+func TestOnlyAFileThatIsNamedExactlyIsPublic(t *testing.T) {
+	python := long.Torch(t)
+	const script = `import consilium, numpy as np
+vectors, labs = (np.loadtxt("data/" + name, delimiter=",", dtype="f4") for name in ("vectors.txt", "labs.csv"))
+for task in consilium.rounds([("head", np.zeros(2, "f4")), ("%s", np.resize(%s, 20_000))], kinds=%s):
+    task.answer(task.arrays(), 40)
+`
+	var labs, vectors string
+	for i := range 40 {
+		labs += fmt.Sprintf("%d.5,%d.25\n", 130+i, i)
+		vectors += fmt.Sprintf("0.%d,-0.%d\n", 7*i, 11*i)
+	}
+	const refused, declared, frozen = "error: the untrained model depends", "--file declares", `{"w": "fixed"}`
+
+	for _, c := range []struct {
+		file, tensor, source, kinds string
+		isLocal                     bool
+		want                        string
+	}{
+		{"", "w", "vectors", "{}", false, "declare that file public with --file. The trial has changed w"},
+		{"data/vectors.txt", "w", "vectors", "{}", false, declared},
+		{"sample/vectors.txt", "w", "vectors", frozen, false, declared},
+		{"sample", "w", "vectors", "{}", false, refused},
+		{"data/vectors.txt", "w", "labs", "{}", false, refused},
+		{"", "w", "vectors", frozen, false, refused},
+		{"", "w", "vectors", frozen, true, "Only their hashes are sent"},
+		{"", "bn.running_mean", "labs", "{}", false, "Call model.eval()"},
+	} {
+		t.Chdir(t.TempDir())
+		require.NoError(t, os.Mkdir("sample", 0o700))
+		require.NoError(t, os.WriteFile("sample/labs.csv", []byte(labs), 0o600))
+		require.NoError(t, os.WriteFile("sample/vectors.txt", []byte(vectors), 0o600))
+		require.NoError(t, os.WriteFile("train.py", fmt.Appendf(nil, script, c.tensor, c.source, c.kinds), 0o600))
+
+		f := &CheckFlags{folder: "sample", Out: "program.toml", Frozen: FrozenFlag{c.isLocal}, estimate: estimateFlags{hospitals: 4, line: 100}}
+		f.Command = []string{python, "train.py"}
+		f.Reads = "data"
+		f.Files = strings.Fields(c.file)
+		var printed strings.Builder
+		r, err := checkProgram(t.Context(), &cli.App{Stdout: &printed, Stderr: &printed}, f)
+
+		isPacked := c.want == declared || c.isLocal
+		if got := fmt.Sprint(&printed, "error: ", err); !strings.Contains(got, c.want) || (err == nil) != isPacked {
+			t.Errorf("%+v: got\n%s", c, got)
+		} else if isPacked && (len(r.Packed) != 1 || (r.Doubts != nil) != (c.want == declared)) {
+			t.Errorf("%+v: the pack has %q, and the doubts %q", c, r.Packed, r.Doubts)
 		}
 	}
 }

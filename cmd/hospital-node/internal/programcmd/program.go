@@ -45,7 +45,8 @@ type CheckFlags struct {
 
 	home, study string
 
-	output *outputTail // of the last trial
+	output *outputTail            // of the last trial
+	public map[string]os.FileInfo // of the last pack
 }
 
 // CheckReport is the result of program check.
@@ -154,6 +155,7 @@ func checkOnlyStudy(cmd *cobra.Command, args []string) error {
 
 // checkProgram bundles a program's files, runs it in a temporary folder as a federation of one hospital, and writes the bundle.
 func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport, error) {
+	f.Declared = f.Files
 	if len(f.Files) == 0 {
 		f.Files = FilesAmong(f.Command[1:])
 	}
