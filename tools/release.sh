@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Makes the packages of a release: tools/release.sh [FOLDER [TARGET...]]
 # A tarball and a .deb for each architecture (default: amd64 and arm64), the packages for Python and R, and SHA256SUMS, in FOLDER
-# (default: out). The version is that of node/version.go. It needs Go, git, dpkg-deb and python3. The same commit and the same Go
-# give the same bytes on every machine. The targets darwin-arm64 and darwin-amd64 give a tarball for macOS.
+# (default: out). The version is that of node/version.go. Each tarball and .deb has the licences of its Go modules in
+# THIRD-PARTY-LICENSES. It needs Go, git, dpkg-deb and python3. The same commit and the same Go give the same bytes on every machine.
+# The targets darwin-arm64 and darwin-amd64 give a tarball for macOS.
 set -euo pipefail
 requested=${*:2}
 targets=()
@@ -50,6 +51,7 @@ common() {
   "$program" completion fish >"$work/completions/hospital-node.fish"
   awk -v version="$version" -v program="$program" -f $package/manual.awk docs/reference/cli.md >"$work/hospital-node.1"
   manual "$work/manual"
+  $package/licences.sh "${targets[@]/#/$work/}" >"$work/manual/THIRD-PARTY-LICENSES"
 }
 
 # The manual and the examples, with every file that their pages link to. Symbolic links become copies.

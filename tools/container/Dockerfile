@@ -1,6 +1,7 @@
-# An image with nothing but the static program. From the root of the checkout:
+# An image with nothing but the static program and its licences. From the root of the checkout:
 #
 #   CGO_ENABLED=0 GOOS=linux go build ./cmd/hospital-node
+#   tools/package/licences.sh hospital-node >THIRD-PARTY-LICENSES   # needed to pass the image on
 #   docker build -f tools/container/Dockerfile -t hospital-node .
 
 # There is no shell to make a folder with, so empty ones are copied.
@@ -10,6 +11,7 @@ WORKDIR /empty
 
 FROM scratch
 COPY --chmod=755 hospital-node /usr/bin/hospital-node
+COPY *LICENSE* /usr/share/doc/hospital-node/
 COPY --from=empty --chown=65532:65532 --chmod=700 /lib /var/lib
 COPY --from=empty --chown=65532:65532 /empty /tmp
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Builds the image with buildah, and runs the program in it as the image's user: tools/container/check.sh PROGRAM
-# It needs root, and neither a daemon nor a registry. All that it stores is gone afterwards.
+# It runs in the checkout. It needs root, and neither a daemon nor a registry. All that it stores is gone afterwards.
 set -euo pipefail
 { command -v buildah && [ "$(id -u)" = 0 ]; } >/dev/null || { echo "left out: the image is built by root, with buildah"; exit 77; }
 fail() { echo "$*" >&2; exit 1; }
@@ -9,6 +9,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 mkdir "$work/context"
 install -m 750 "$1" "$work/context/hospital-node" # as a build under umask 027 leaves it
+cp LICENSE "$work/context"
+tools/package/licences.sh "$1" >"$work/context/THIRD-PARTY-LICENSES"
 export BUILDAH_ISOLATION=chroot
 buildah=(buildah --root "$work/storage" --runroot "$work/run" --storage-driver vfs)
 
@@ -16,6 +18,7 @@ buildah=(buildah --root "$work/storage" --runroot "$work/run" --storage-driver v
 container=$("${buildah[@]}" from --pull-never hospital-node)
 home=$("${buildah[@]}" mount "$container")/var/lib/hospital-node
 [ "$(stat -c '%u %a' "$home")" = "65532 700" ] || fail "owner and mode of the home: $(stat -c '%u %a' "$home")"
+cmp "$work/context/THIRD-PARTY-LICENSES" "${home%/var/*}/usr/share/doc/hospital-node/THIRD-PARTY-LICENSES"
 
 # An engine gives a new volume the owner and mode of the image's folder.
 cp -a "$home" "$work/volume"

@@ -14,6 +14,9 @@ finish() {
 }
 trap finish EXIT
 tar -xzf "$1" -C "$root" --strip-components=1
+for module in Go $(go version -m "$root/hospital-node" | awk '$1 == "dep" { print $2 "@" $3 }'); do
+  grep -qF "======== $module" "$root/THIRD-PARTY-LICENSES" || { echo "the tarball lacks the licence of $module" >"$root/said"; exit 1; }
+done
 [ -z "$(find "$root" -xtype l)" ] || { echo "the tarball has dangling links" >"$root/said"; exit 1; }
 mkdir "$root/tmp"
 hn=("$(command -v env)" -i "$(command -v chroot)" "$root" /hospital-node)

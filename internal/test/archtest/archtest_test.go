@@ -115,7 +115,7 @@ func TestTopLevel(t *testing.T) {
 	known := []string{
 		"clients", "cmd", "docs", "examples", "internal", "model", "node", "paillier", "protocol", "sharing", "testnet", "tools",
 		"CHANGELOG.md", "CONTRIBUTING.md", "LICENSE", "README.md", "SECURITY.md", "go.mod", "go.sum",
-		"out", "data", "hospital-node", // build products and downloads, which git ignores
+		"out", "data", "hospital-node", "THIRD-PARTY-LICENSES", // build products and downloads, which git ignores
 	}
 
 	entries, err := os.ReadDir(module.Root(t))
