@@ -80,6 +80,7 @@ func (r *manifestReader) prepareCommand(ctx context.Context, x *programTraining)
 	}
 	r.tell(x, pack.Warnings)
 
+	x.lookups = request.WatchLookups(pack.Bundle, x.dir)
 	x.Command = []string{pack.CheckedWith}
 	hasLoop := scriptpack.Request{Dir: request.Dir, Command: request.Command, CanClone: true}.IsScript() // also without --reads
 	return x.useScript(pack.Bundle, x.workDir, request.Tables, hasLoop)

@@ -56,14 +56,27 @@ func isUnchecked(fault string) bool { return strings.HasPrefix(fault, uncheckedP
 func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config) []string {
 	found := make([][]string, len(hospitals))
 	scalers := make([]scalerInputs, len(hospitals))
+	objects := make([][]fitted, len(hospitals))
 	var group sync.WaitGroup
 	for i, cfg := range hospitals {
-		group.Go(func() { found[i], scalers[i] = auditHospital(ctx, cfg, b, s, i == 0) })
+		group.Go(func() {
+			var own Bundle
+			found[i], own = auditHospital(ctx, cfg, b, s, i == 0, len(hospitals) > 1)
+			scalers[i] = own.scalerInputs
+			objects[i] = own.fitted
+		})
 	}
 	group.Wait()
 
-	// A fault that is certain makes it pointless to say that another hospital's rows were not checked.
+	// The trials on a table have said more about a loss's weights, if they have noticed them.
 	faults := slices.Concat(found...)
+	unlike := findUnlikeFitted(objects)
+	if slices.ContainsFunc(faults, programcheck.MixesPatients) {
+		unlike = slices.DeleteFunc(unlike, programcheck.MixesPatients)
+	}
+	faults = append(faults, unlike...)
+
+	// A fault that is certain makes it pointless to say that another hospital's rows were not checked.
 	if slices.ContainsFunc(faults, programcheck.MixesPatients) {
 		faults = slices.DeleteFunc(faults, isUnchecked)
 	}
@@ -132,33 +145,29 @@ func (b *Bundle) compareShapes(model *initialModel) error {
 	return nil
 }
 
-const faultOfOwnClassWeights = "The class weights of the loss differ between the hospitals, " + differsFromPooled +
-	". Write them as fixed numbers, in place of counting each hospital's own examples." + programcheck.CodeMixesPatients
-
-// auditHospital returns the faults that show at one hospital, beyond those that Inspect has found at the first, and what its
-// scalers were fitted to.
-func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst bool) (faults []string, scalers scalerInputs) {
+// auditHospital returns the faults that show at one hospital, beyond those that Inspect has found at the first. It also returns that
+// hospital's own inspection, with what its program has fitted if there are others to compare it with.
+func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst, hasOthers bool) (faults []string, again Bundle) {
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
-	again := *b
-	if !isFirst && Inspect(ctx, cfg.renamedForTrial(0), &again, s) == nil {
+	again = *b
+	trial := cfg.renamedForTrial(0)
+	trial.trialEnv = compareFitted
+	if hasOthers && Inspect(ctx, trial, &again, s) == nil && !isFirst {
 		faults = again.certainFaults
 	}
-	if again.classWeights != b.classWeights && cfg.table == nil { // with a table, auditRows finds that and more
-		return append(faults, faultOfOwnClassWeights), again.scalerInputs
-	}
 	if !b.preparesRows {
-		return faults, again.scalerInputs
+		return faults, again
 	}
 
 	plan, err := trialPlan(b, s)
 	if err != nil { // the caller's own plan is refused for the same reason
-		return faults, again.scalerInputs
+		return faults, again
 	}
 	// Among several hospitals, one with hardly any patients stays out of the training anyway.
 	if fault := auditRows(ctx, plan, cfg); fault != "" && (isFirst || fault != uncheckedFewPatients) {
 		faults = append(faults, fault)
 	}
-	return faults, again.scalerInputs
+	return faults, again
 }
 
 // trialPlan returns a plan with the program's own settings, and otherwise the defaults.

@@ -103,10 +103,6 @@ class Reading(unittest.TestCase):
         self.assertEqual(announced(dict(benign=0, cancer=1)), announced(dict(cancer=1, benign=0)))
         self.assertNotEqual(announced(dict(benign=0, cancer=1)), announced(dict(cancer=0, normal=1)))
 
-    def test_class_weights_are_announced(self):
-        call = "consilium.fit(model, loader, nn.CrossEntropyLoss(torch.tensor([1, %.1f])), epochs=1)"
-        self.assertEqual(len({script(call % weight)[0][0]["class_weights"] for weight in (2, 2, 3)}), 2)
-
     def test_oversampling_is_noted_where_the_node_cannot_alter_the_data(self):
         def is_noted(x, rows):
             (packed,), _ = script(f"torch.manual_seed(0)\nx, rows = {x}, {rows}\n"

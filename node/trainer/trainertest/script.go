@@ -17,7 +17,7 @@ func (s start) beginScript(table []byte) string {
 	if s.Settings.Script == "reshuffles" {
 		split = os.Getpid()
 	}
-	return fmt.Sprintf(`,"method":"fit","loop":{"epochs":2,"batch":200},"split":"%d","class_weights":"%[1]d"`, split)
+	return fmt.Sprintf(`,"method":"fit","loop":{"epochs":2,"batch":200},"split":"%d","fitted":[{"kind":"loss","digest":"%[1]d"}]`, split)
 }
 
 // endScript plays its lines below, and exits.

@@ -3,7 +3,7 @@ import functools, io, json, os, select, shlex, stat, sys, traceback
 from typing import Any, BinaryIO
 
 from .. import torchrun
-from . import seeds
+from . import lookups, seeds, transformers
 
 _FIRST_FRAME_WAIT = 5  # seconds; a node writes that frame as it starts the program
 
@@ -20,6 +20,8 @@ def connect() -> tuple[BinaryIO, BinaryIO]:
         sys.stdout.reconfigure(line_buffering=True)
 
     seeds.seed_from_launch()
+    transformers.watch()
+    lookups.watch()
     return channel
 
 

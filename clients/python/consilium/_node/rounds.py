@@ -4,7 +4,7 @@ from collections.abc import Iterable, Iterator
 from typing import Any, Optional
 
 from .. import torchrun, version
-from . import channel, corrections, frozen, launch, seeds
+from . import channel, corrections, frozen, launch, lookups, seeds
 from .arrays import array, stored_type
 from .notes import noted
 from .task import Task, Tensor, floats, shape_of
@@ -66,6 +66,7 @@ def _describe_model(named: list[tuple[str, Any]], kinds: dict[str, str], head: d
     head["corrections"] = corrections.applied(study)
     head["scalers"] = noted.scaler_inputs
     noted.is_described = True
+    lookups.report()
 
     channel.write_frame({**head, "tensors": described, "loads_fixed": True, "pooled": noted.pooled_variables, "library": version.RELEASE}, untrained)
     return tensors

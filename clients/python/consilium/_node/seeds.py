@@ -1,9 +1,11 @@
 """Seeds the random numbers of Python, NumPy and PyTorch."""
-import functools, hashlib, importlib.util, itertools, os, random, sys
+import functools, hashlib, itertools, os, random, sys
 from collections.abc import Iterator
 from typing import Any
 
 import numpy as np
+
+from . import imports
 
 # In a trial that looks for random frozen tensors, "library" shifts this module's seed, and "all" also those of torch.manual_seed.
 SHIFTED = os.environ.get("CONSILIUM_SHIFT_SEED", "")
@@ -14,7 +16,7 @@ _torch_seed = 0
 
 def seed_from_launch() -> None:
     """Makes a model that is built before the first frame the same at every hospital."""
-    sys.meta_path.insert(0, _SeedTorchOnImport())
+    imports.after_import("torch", lambda module: _prepare_trial(module).manual_seed(_torch_seed))
     seed(1 if SHIFTED else 0)
     if PINNED:
         default_rng = np.random.default_rng
@@ -89,24 +91,3 @@ def _pinned_generator() -> Any:
 
     methods = {name: functools.partialmethod(draw, name) for name in ("permutation", "shuffle", "choice", "integers", "random", "uniform")}
     return type("Generator", (np.random.Generator,), methods)(np.random.PCG64(0))
-
-
-class _SeedTorchOnImport:
-    """Seeds torch when the program imports it: that takes seconds, and not every program does. It stays installed, because a
-    library may look for torch without importing it."""
-    _searching = False
-
-    def find_spec(self, name: str, path: Any = None, target: Any = None) -> Any:
-        if name != "torch" or self._searching:
-            return None
-        self._searching = True
-        try:
-            spec = importlib.util.find_spec(name)
-        finally:
-            self._searching = False
-
-        loader: Any = spec and spec.loader
-        if loader:
-            execute = loader.exec_module
-            loader.exec_module = lambda module: (execute(module), _prepare_trial(module).manual_seed(_torch_seed))
-        return spec

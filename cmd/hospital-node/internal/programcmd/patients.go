@@ -63,15 +63,3 @@ func (r *CheckReport) checkScalerNames(b *trainer.Bundle, cfg trainer.Config, d 
 			"value of only a few patients. Give get_dummies a fixed list of levels, and merge the rare ones.", words.And(places)))
 	}
 }
-
-// PackedNames returns the names of the files that travel with a program.
-func PackedNames(b *trainer.Bundle) []string {
-	names := []string{}
-	for _, f := range b.Files {
-		names = append(names, f.Name)
-	}
-	for _, ref := range b.Blobs {
-		names = append(names, ref.Name)
-	}
-	return names
-}

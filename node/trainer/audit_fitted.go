@@ -1,0 +1,61 @@
+package trainer
+
+import (
+	"fmt"
+	"slices"
+
+	"consilium/internal/base/words"
+	"consilium/internal/node/programcheck"
+)
+
+// A script that fits an encoder, a scaler or class weights to its hospital's data prepares each hospital's examples differently. No
+// trial can vary a folder well enough to show that, but a rehearsal has all hospitals, and can compare what they have fitted.
+
+// compareFitted makes the Python library of a trial describe what the script has fitted.
+const compareFitted = "CONSILIUM_COMPARE_FITTED=1"
+
+// fitted is the digest of one such object at one hospital. _checks/fitted.py computes it.
+type fitted struct {
+	Kind   string `json:"kind"` // transformer, classes or loss
+	Class  string `json:"class"`
+	Place  string `json:"place"` // among the objects of that kind and class
+	Digest string `json:"digest"`
+}
+
+// findUnlikeFitted returns a fault for each object that differs between two hospitals which both have it.
+func findUnlikeFitted(hospitals [][]fitted) (faults []string) {
+	all := slices.Concat(hospitals...)
+	for _, one := range all {
+		differs := func(other fitted) bool {
+			return other.Kind == one.Kind && other.Class == one.Class && other.Place == one.Place && other.Digest != one.Digest
+		}
+		if slices.ContainsFunc(all, differs) {
+			faults = words.Add(faults, one.fault())
+		}
+	}
+	return faults
+}
+
+func (f fitted) fault() string {
+	class := fmt.Sprintf("%.80s", words.Printable(f.Class))
+	switch f.Kind {
+	case "loss":
+		return fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, %s. Write them "+
+			"as fixed numbers, in place of counting each hospital's own examples.%s", class, differsFromPooled, programcheck.CodeMixesPatients)
+	case "classes":
+		return fmt.Sprintf("The classes of the %s have other numbers at some hospitals (class_to_idx), %s. Number them from a fixed "+
+			"list, also where a hospital lacks one.", class, differsFromPooled)
+	}
+
+	remedy := "Write its figures into the script, or fit it to public data and pack it with --file"
+	switch class {
+	case "StandardScaler", "MinMaxScaler", "MaxAbsScaler", "RobustScaler":
+		remedy = "Use consilium.StandardScaler in its place"
+	case "LabelEncoder", "LabelBinarizer", "MultiLabelBinarizer", "OneHotEncoder", "OrdinalEncoder":
+		remedy = "Give it a fixed list of all classes or categories"
+	case "SimpleImputer", "KNNImputer", "IterativeImputer":
+		remedy = "Fill missing values with a fixed number, or with 0 after consilium.StandardScaler"
+	}
+	return fmt.Sprintf("The script fits scikit-learn's %s to each hospital's own data, and it differs between the hospitals. If the "+
+		"examples pass through it, the training will differ from the pooled one. %s.", class, remedy)
+}
