@@ -96,6 +96,6 @@
 //   - backup: encrypted backups of a whole home.
 //   - nodetest: homes and federations for tests.
 //
-// A user of the library needs secagg alone, or identity, roster and study with rounds, programs or job. The others are parts of the
-// hospital-node command, as are the methods of Hospital beyond Open, Listen, Addresses and Close.
+// A user of the library begins with secagg; docs/library.md lists the packages that are meant for other programs. The others are parts
+// of the hospital-node command: their exported names are stable, and are not extended.
 package node

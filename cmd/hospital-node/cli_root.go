@@ -74,5 +74,5 @@ func newRoot(a *cli.App) *cobra.Command {
 
 // printNoRulesNotice prints that no disclosure rules apply, since one person has all tables on this machine.
 func printNoRulesNotice(a *cli.App) {
-	a.Progressf("%s", testnet.Unlimited)
+	a.Progressf("%s Counts below 5 stay hidden.", testnet.Unlimited)
 }

@@ -246,7 +246,7 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 
 	a.Printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
 	a.Printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
-	a.Progressf("%s Only the limit on the size of an nnet applies.", testnet.Unlimited)
+	a.Progressf("%s Counts below 5 stay hidden, and the limit on the size of an nnet applies.", testnet.Unlimited)
 	if r.TestKey {
 		a.Printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
 	}

@@ -448,7 +448,7 @@ func (s *State) Adopt(r *roster.Roster) error {
 	if err := durable.WriteFile(filepath.Join(s.home, rosterFile), text, 0o600); err != nil {
 		return err
 	}
-	s.endFulfilledWishes(r)
+	s.dropFulfilledChanges(r)
 	s.Current = r
 	s.dropObsolete()
 	s.withdrawals = withdrawals{}
@@ -458,9 +458,9 @@ func (s *State) Adopt(r *roster.Roster) error {
 	return s.propose()
 }
 
-// endFulfilledWishes ends the invitations and removals that some roster on the way to a later one has carried out. Another member may
-// have proposed it while this hospital was offline, or release 0.13.0 may have restored this home with them.
-func (s *State) endFulfilledWishes(later *roster.Roster) {
+// dropFulfilledChanges drops the pending invitations and removals that some roster on the way to a later one has carried out.
+// Another member may have proposed it while this hospital was offline, or release 0.13.0 may have restored this home with them.
+func (s *State) dropFulfilledChanges(later *roster.Roster) {
 	if s.Current == nil {
 		return
 	}
@@ -474,9 +474,9 @@ func (s *State) endFulfilledWishes(later *roster.Roster) {
 	}
 }
 
-// endSignedWishes ends the invitations and removals of a signed offer whose time has passed, whether or not it ever came into force. A
-// newcomer that is a member now keeps its invitation until it has arrived.
-func (s *State) endSignedWishes(offer *roster.Roster) {
+// dropSignedChanges drops the pending invitations and removals of a signed offer whose time has passed, whether or not it ever came
+// into force. A newcomer that is a member now keeps its invitation until it has arrived.
+func (s *State) dropSignedChanges(offer *roster.Roster) {
 	s.Removed = slices.DeleteFunc(s.Removed, func(name string) bool { return !slices.Contains(Names(offer), name) })
 	s.void(func(i *Invited) bool { return slices.Contains(Names(offer), i.Name) && !s.isMember(i.Name) }, asWithdrawn)
 }
@@ -494,7 +494,7 @@ func (s *State) dropObsolete() {
 	s.Refused = nil
 	s.Waiting = nil
 	if own, _ := s.Own(); own != nil && len(own.Consents) > 0 && !s.mayComeIntoForce(own) {
-		s.endSignedWishes(own)
+		s.dropSignedChanges(own)
 	}
 	maps.DeleteFunc(s.Offers, func(by, _ string) bool {
 		r, err := s.offer(by)

@@ -172,7 +172,7 @@ func TestARemovalEndsWithARosterThatItsHomeHasSkipped(t *testing.T) {
 	again.Epoch, again.Before = 3, without
 
 	s := a.state()
-	s.endFulfilledWishes(&again)
+	s.dropFulfilledChanges(&again)
 	if len(s.Removed) > 0 {
 		t.Errorf("a still wants to remove %v", s.Removed)
 	}

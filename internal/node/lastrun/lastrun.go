@@ -28,7 +28,8 @@ func MarkDue(dir string) error { return durable.WriteFile(filepath.Join(dir, due
 // IsDue reports whether MarkDue was called, and MarkDone not yet.
 func IsDue(dir string) bool { return exists(filepath.Join(dir, dueFile)) }
 
-// MarkDone records that the script has run, successfully or not. If the mark has been erased during the run, so is what it has left.
+// MarkDone records that the script has run, successfully or not. A missing mark means that somebody has erased the program's files
+// during the run, so MarkDone then removes the files of this run, too.
 func MarkDone(dir string) error {
 	if !IsDue(dir) {
 		return removeKept(dir)

@@ -46,7 +46,8 @@ func (p *presence) observe(m protocol.Message, current uint64) {
 		} else {
 			p.late++
 		}
-		// Short rounds end while it fetches the model, so it would never be awaited if its presence counted from the round it reached.
+		// It counts as present in our current round, and not only in its own. Where rounds are shorter than the download of the model,
+		// it always arrives in one that has ended, and no round would ever wait for it.
 		if p.idle < 2 && p.late <= maxLateRounds {
 			p.last = max(p.last, m.Round, current)
 		}
