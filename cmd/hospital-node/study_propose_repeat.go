@@ -37,7 +37,14 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) *catalogu
 			rewritten[string(e.Dictionary())] = folder
 			defer folder.remove()
 		}
-		if folder != nil && folder.wasProposedAs(e, isSameDictionary) {
+
+		// With another dictionary the program was tried on other variables, so only its sources can be compared. They have to do for a
+		// private model without a seed, too, or its line would pay again.
+		needed := catalogue.SameTraining
+		if !isSameDictionary || p.isRandom && e.Study.Spec.Privacy != nil {
+			needed = catalogue.SameSources
+		}
+		if folder != nil && folder.wasProposedAs(e, needed) {
 			return e
 		}
 	}
@@ -161,12 +168,7 @@ func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []b
 }
 
 // wasProposedAs reports whether a stored study has the folder's program and its study file, apart from the defaults that a node adds.
-// With another dictionary, the program has been tried on other variables, so only its sources can be compared.
-func (f *studyFolder) wasProposedAs(e *catalogue.Entry, isSameDictionary bool) bool {
-	needed := catalogue.SameSources
-	if isSameDictionary {
-		needed = catalogue.SameTraining
-	}
+func (f *studyFolder) wasProposedAs(e *catalogue.Entry, needed catalogue.Likeness) bool {
 	written, err := os.ReadFile(f.studyFile())
 	if err != nil || f.program != nil && catalogue.CompareProgram(e.Study, f.program) < needed {
 		return false

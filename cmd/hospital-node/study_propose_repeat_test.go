@@ -192,7 +192,8 @@ func TestAPrivateProgramWithADoubtPaysOnce(t *testing.T) {
 
 	f := newAgeingFederation(t)
 	f.write("bern/config.toml", "program = '"+python+"'\n"+f.read("bern/config.toml"))
-	f.write("train.py", "import consilium, torch\nconsilium.fit(torch.nn.Linear(1, 2), inputs=['age'], outcome='readmitted')\n")
+	f.write("train.py", "import consilium, numpy, torch\nmodel = torch.nn.Linear(1, 2)\n"+
+		"model.bias.data += numpy.random.default_rng().random()\nconsilium.fit(model, inputs=['age'], outcome='readmitted')\n")
 	f.write("notes.txt", "Any file but source code is a doubt.")
 	f.write("narrow.toml", regexp.MustCompile(`(?m)^bmi .*\n`).ReplaceAllString(f.read("dictionary.toml"), ""))
 	f.propose("--ask 'table1(age)' --dictionary narrow.toml")
@@ -201,6 +202,7 @@ func TestAPrivateProgramWithADoubtPaysOnce(t *testing.T) {
 	draft := regexp.MustCompile(`program-\w{6}`).FindString(f.run(exitInput, "study propose --home bern "+line))
 	f.repeats = map[string]string{line: f.propose(draft + "/study.toml")}
 	require.NoError(t, os.RemoveAll(f.path(draft)))
+	f.checkRepeats()
 
 	f.propose("--ask 'table1(bmi)' --dictionary dictionary.toml")
 	f.checkRepeats()

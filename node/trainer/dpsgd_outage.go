@@ -20,57 +20,55 @@ const (
 
 var errFilesGone = errors.New("the files that this hospital's table names are gone: mount their disk, and the study goes on")
 
-// probedFiles returns files of patients from all over the table, which existed when it was read, or nil if too few patients have any.
-func (cfg Config) probedFiles() []string {
-	var patients [][]string
+// probedFiles returns a list for each file variable that enough patients have, since scans and masks may lie on different disks.
+func (cfg Config) probedFiles() (lists [][]string) {
+	for _, name := range cfg.layout.Files {
+		files := cfg.firstFiles(name)
+		if len(files) < minProbedPatients {
+			continue
+		}
+
+		probed := make([]string, min(len(files), maxProbedPatients))
+		for i := range probed {
+			probed[i] = files[i*len(files)/len(probed)] // from all over the table
+		}
+		lists = append(lists, probed)
+	}
+	return lists
+}
+
+// firstFiles returns a variable's first file of each patient, among those that existed when the table was read.
+func (cfg Config) firstFiles(variable string) (files []string) {
 	isListed := map[int]bool{}
-	for row := range len(cfg.layout.Test) {
+	for row, index := range cfg.table.Columns[variable] {
 		patient := row
 		if cfg.layout.Patients != nil {
 			patient = cfg.layout.Patients[row]
 		}
-		if files := cfg.filesOf(row); files != nil && !isListed[patient] {
+		if !math.IsNaN(index) && !isListed[patient] {
 			isListed[patient] = true
-			patients = append(patients, files)
-		}
-	}
-	if len(patients) < minProbedPatients {
-		return nil
-	}
-
-	var probed []string
-	count := min(len(patients), maxProbedPatients)
-	for i := range count {
-		probed = append(probed, patients[i*len(patients)/count]...)
-	}
-	return probed
-}
-
-func (cfg Config) filesOf(row int) (files []string) {
-	for _, name := range cfg.layout.Files {
-		if index := cfg.table.Columns[name][row]; !math.IsNaN(index) {
-			files = append(files, cfg.table.Files[name][int(index)])
+			files = append(files, cfg.table.Files[variable][int(index)])
 		}
 	}
 	return files
 }
 
-// checkFiles reports an outage if all probed files are gone.
+// checkFiles reports an outage if all probed files of a variable are gone.
 func (t *Trainer) checkFiles() error {
-	files := t.probed()
-	if files == nil {
+	lists := t.probed()
+	if lists == nil {
 		return nil
 	}
 
 	// A network file system may block instead of failing, and the node must still be able to end the study.
-	isAnyLeft := make(chan bool, 1)
-	go func() { isAnyLeft <- slices.ContainsFunc(files, exists) }()
+	answer := make(chan bool, 1)
+	go func() { answer <- slices.ContainsFunc(lists, areGone) }()
 	ctx, cancel := context.WithTimeout(t.ctx, t.cfg.Limit)
 	defer cancel()
 
 	select {
-	case isLeft := <-isAnyLeft:
-		if isLeft {
+	case isOutage := <-answer:
+		if !isOutage {
 			return nil
 		}
 	case <-ctx.Done():
@@ -78,7 +76,9 @@ func (t *Trainer) checkFiles() error {
 	return cmp.Or[error](t.ctx.Err(), startError{errFilesGone})
 }
 
-func exists(file string) bool {
-	_, err := os.Stat(file)
-	return err == nil
+func areGone(files []string) bool {
+	return !slices.ContainsFunc(files, func(file string) bool {
+		_, err := os.Stat(file)
+		return err == nil
+	})
 }

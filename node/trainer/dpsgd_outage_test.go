@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,9 +16,10 @@ import (
 )
 
 // scans returns a hospital whose patients have some rows each, with a file in each row, followed by 20 patients without a file.
+// The masks of all lie on another disk, which stays.
 func scans(t *testing.T, patients, rowsEach int) (cfg Config, files []string) {
 	folder := t.TempDir()
-	rows := &table.Table{Dictionary: &table.Dictionary{Variables: []table.Variable{{Name: "scan", File: []string{"png"}}}}}
+	rows := &table.Table{Dictionary: &table.Dictionary{Variables: []table.Variable{{Name: "scan", File: []string{"png"}}, {Name: "mask", File: []string{"png"}}}}}
 	var column []float64
 	for row := range patients * rowsEach {
 		files = append(files, filepath.Join(folder, fmt.Sprint(row, ".png")))
@@ -31,9 +33,9 @@ func scans(t *testing.T, patients, rowsEach int) (cfg Config, files []string) {
 	}
 
 	rows.Rows = len(column)
-	rows.Columns = map[string][]float64{"scan": column}
-	rows.Files = map[string][]string{"scan": files}
-	cfg.SetTable(rows, []string{"scan"}, make([]bool, rows.Rows))
+	rows.Columns = map[string][]float64{"scan": column, "mask": column}
+	rows.Files = map[string][]string{"scan": files, "mask": slices.Repeat([]string{t.TempDir()}, len(files))}
+	cfg.SetTable(rows, []string{"mask", "scan"}, make([]bool, rows.Rows))
 	return cfg, files
 }
 
@@ -51,8 +53,10 @@ func TestNoSinglePatientDecidesThatAPrivateStepIsAnOutage(t *testing.T) {
 		for _, file := range files[:c.lost] {
 			require.NoError(t, os.Remove(file))
 		}
-		if probed := cfg.probedFiles(); len(probed) > maxProbedPatients {
-			t.Errorf("%+v: %d files are looked for", c, len(probed))
+		for _, probed := range cfg.probedFiles() {
+			if len(probed) > maxProbedPatients {
+				t.Errorf("%+v: %d files are looked for", c, len(probed))
+			}
 		}
 
 		// There is no program, so a step that passes the check fails for another reason.

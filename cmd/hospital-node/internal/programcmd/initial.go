@@ -85,6 +85,7 @@ func (c *initialCheck) run(ctx context.Context) error {
 	if c.hashesDiffer {
 		c.app.Progressf("%s", initialHashesDiffer)
 	}
+	c.report.IsRandom = plain.verdict == random
 	pinned := plain
 	if plain.verdict == random || plain.verdict == dependent && isFolder {
 		pinned = c.comparePinned(ctx)
