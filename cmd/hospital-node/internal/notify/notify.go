@@ -79,7 +79,10 @@ func (n *Notifier) Ask(study *proposal.Study, by, self string) {
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	text := fmt.Sprintf("%s asks %s to take part in the study %s: %q", by, self, study.Name, study.Purpose)
+	text := fmt.Sprintf("%s asks %s to take part in the study %s", by, self, study.Name)
+	if study.Purpose != "" {
+		text += fmt.Sprintf(": %q", study.Purpose)
+	}
 	n.asked = append(n.asked, event{health.EventDecision, text})
 	select {
 	case n.wakeups <- struct{}{}:

@@ -48,7 +48,7 @@ func TestByDefaultOnlyDecisionsAreSentAndGathered(t *testing.T) {
 			n.Ask(&proposal.Study{Name: "flood"}, "bern", "chur")
 		}
 		got := <-sent
-		if !strings.HasPrefix(got, "01:00 decision: ") || strings.Count(got, "flood") != maxLines || !strings.Contains(got, "7 more") {
+		if !strings.HasPrefix(got, "01:00 decision: ") || strings.Count(got, "flood\n") != maxLines || !strings.Contains(got, "7 more") {
 			t.Errorf("want one message of %d studies after a minute, got %s", maxLines, got)
 		}
 	})
