@@ -1,7 +1,9 @@
 package trainer
 
 import (
+	"fmt"
 	"os"
+	"os/exec"
 	"syscall"
 	"time"
 )
@@ -21,5 +23,24 @@ func endGroup(launcher *os.Process) {
 			_ = syscall.Kill(-launcher.Pid, syscall.SIGKILL)
 			return
 		}
+	}
+}
+
+// guardGroup ends the group of a launcher if the node dies, since a killed node can signal nobody and Pdeathsig reaches no grandchild.
+// The guard is a shell within that group, which reads a pipe from the node and at its end kills its own group. So it needs no process
+// id, which might be reused. It waits for the same reason as endGroup.
+//
+// Call guardGroup before waiting for the launcher, and dismiss before endGroup. Where no shell starts, the program runs unguarded.
+func guardGroup(launcher *os.Process) (dismiss func()) {
+	guard := exec.Command("/bin/sh", "-c", fmt.Sprintf(`trap "" HUP INT TERM; read _; sleep %.0f; kill -s KILL 0`, groupGrace.Seconds()))
+	guard.Dir = "/"
+	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: launcher.Pid}
+	if _, err := guard.StdinPipe(); err != nil || guard.Start() != nil {
+		return func() {}
+	}
+
+	return func() {
+		_ = guard.Process.Kill()
+		_ = guard.Wait() // which closes the pipe
 	}
 }

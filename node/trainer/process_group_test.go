@@ -1,9 +1,15 @@
 package trainer
 
 import (
+	"fmt"
+	"io"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -41,4 +47,33 @@ func TestAProgramThatIgnoresSIGTERMIsKilled(t *testing.T) {
 	p, _ := launchScript(t, `trap "" TERM; echo ready; sleep 600`)
 	p.kill()
 	<-p.exited
+}
+
+// The test binary plays a node, which is killed. The worker holds a pipe, which reaches its end when the worker is gone.
+func TestWorkersEndWithAKilledNode(t *testing.T) {
+	if pipe := os.Getenv("CONSILIUM_TEST_PIPE"); pipe != "" {
+		launchScript(t, `(echo ready; exec sleep 600) 3>"$CONSILIUM_TEST_PIPE" & wait`)
+		require.NoError(t, syscall.Kill(os.Getpid(), syscall.SIGKILL))
+	}
+	long.SkipIfShort(t)
+	t.Parallel() // it only waits for groupGrace
+
+	folder := t.TempDir()
+	pipe := filepath.Join(folder, "worker")
+	require.NoError(t, syscall.Mkfifo(pipe, 0o600))
+	node := exec.Command(os.Args[0], "-test.run=^TestWorkersEndWithAKilledNode$")
+	node.Env = append(os.Environ(), "CONSILIUM_TEST_PIPE="+pipe, "TMPDIR="+folder)
+	require.NoError(t, node.Start())
+
+	held, err := os.Open(pipe)
+	require.NoError(t, err)
+	defer held.Close()
+	if err := node.Wait(); !strings.Contains(fmt.Sprint(err), "killed") {
+		t.Fatalf("the node ends with %v, want it killed", err)
+	}
+
+	hang := time.AfterFunc(5*time.Minute, func() { panic("the worker outlives its node") })
+	defer hang.Stop()
+	_, err = io.ReadAll(held)
+	require.NoError(t, err)
 }
