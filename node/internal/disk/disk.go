@@ -5,9 +5,11 @@
 package disk
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
@@ -81,26 +83,32 @@ func Warning(home string) string {
 	case err != nil:
 		return ""
 	case space.isBelow(0, minFreeInodes):
-		return fmt.Sprintf(Prefix+"%s has inodes for %d more files only, however many bytes are free (`df -i %s`): make room",
-			home, space.Inodes, home)
+		return fmt.Sprintf(Prefix+"%s has inodes for %d more files only, however many bytes are free (`df -i %[1]s`): make room",
+			absolute(home), space.Inodes)
 	case space.isFull():
 		return describeFull(home)
 	case space.Bytes < minFreeBytes:
-		return fmt.Sprintf(Prefix+"%s has %d MB left (`df -h %s`): make room", home, space.Bytes>>20, home)
+		return fmt.Sprintf(Prefix+"%s has %d MB left (`df -h %[1]s`): make room", absolute(home), space.Bytes>>20)
 	}
 	return ""
 }
 
 func describeFull(home string) string {
-	return fmt.Sprintf(Prefix+"%s is full (`df -h %s`): make room", home, home)
+	return fmt.Sprintf(Prefix+"%s is full (`df -h %[1]s`): make room", absolute(home))
+}
+
+// absolute returns a path for a message, which may be read in another folder than the node's.
+func absolute(home string) string {
+	path, _ := filepath.Abs(home) // empty without a working folder
+	return cmp.Or(path, home)
 }
 
 // Diagnose explains an error that comes from a full or read-only disk, and returns "" for any other. It remembers a full disk that the
 // file system's figures do not show.
 func Diagnose(home string, err error) string {
 	if errors.Is(err, syscall.EROFS) {
-		return fmt.Sprintf(Prefix+"%s is read-only (`findmnt -T %s`): if a disk error has caused that, `dmesg` shows it. "+
-			"Mount it for writing", home, home)
+		return fmt.Sprintf(Prefix+"%s is read-only (`findmnt -T %[1]s`): if a disk error has caused that, `dmesg` shows it. "+
+			"Mount it for writing", absolute(home))
 	}
 
 	why := ""
@@ -108,7 +116,7 @@ func Diagnose(home string, err error) string {
 	case errors.Is(err, syscall.ENOSPC):
 		why = describeFull(home)
 	case errors.Is(err, syscall.EDQUOT):
-		why = fmt.Sprintf(Prefix+"%s is full, because its quota is used up (`quota -s`): make room, or raise the quota", home)
+		why = fmt.Sprintf(Prefix+"%s is full, because its quota is used up (`quota -s`): make room, or raise the quota", absolute(home))
 	default:
 		return ""
 	}
@@ -116,8 +124,8 @@ func Diagnose(home string, err error) string {
 	switch space, unknown := Stat(home); {
 	case unknown != nil:
 	case space.isBelow(0, 1):
-		return fmt.Sprintf(Prefix+"%s takes no more files, however many bytes are free: it has no inodes left (`df -i %s`). Make room",
-			home, home)
+		return fmt.Sprintf(Prefix+"%s takes no more files, however many bytes are free: it has no inodes left (`df -i %[1]s`). Make room",
+			absolute(home))
 	case !space.isBelow(minFreeBytes, minFreeInodes): // otherwise the figures warn already, and show at once when there is room again
 		refusals.Store(home, refusal{why, time.Now()})
 	}
