@@ -42,8 +42,8 @@ type frame struct {
 // place is a link, or a text where Href is empty.
 type place struct{ Text, Href string }
 
-// Live reports whether the page reloads itself periodically in a browser without scripts. Only the start page does.
-func (f frame) Live() bool { return f.Tab == "now" }
+// Live reports whether the page reloads itself periodically in a browser without scripts. Only pages without a form do.
+func (f frame) Live() bool { return f.Tab == "now" || f.Tab == "hospitals" }
 
 // ownName returns this hospital's name, as people write it.
 func (p *Server) ownName() string { return words.Name(p.hospital.Name(p.hospital.Self)) }

@@ -92,3 +92,13 @@ func TestTheFrontPageNamesTheMembersThatCannotBeReached(t *testing.T) {
 		t.Errorf("%q is not in %s", want, text)
 	}
 }
+
+// A member that stays away is diagnosed anew with each dial, while the list of those connected stays the same.
+func TestANewDiagnosisRefreshesThePage(t *testing.T) {
+	h := newHouse(t, Settings{})
+	before := h.pages.version(nil)
+	h.pages.hospital.Trouble(1, "runs another release")
+	if h.pages.version(nil) == before || !(frame{Tab: "hospitals"}).Live() {
+		t.Error("the page Hospitals would stay as it is")
+	}
+}

@@ -19,8 +19,13 @@ func (p *Server) version(all []service.Listed) string {
 		}
 	}
 
+	var diagnoses []string // a lost member's changes with each kind of failed dial
+	for _, party := range p.hospital.Others() {
+		diagnoses = append(diagnoses, p.hospital.Unreachable(party))
+	}
+
 	// This is plain data, which always encodes.
-	text, _ := json.Marshal([]any{all, ages, p.hospital.Connected(), p.ceremony(), describeHome(p.hospital.Home)})
+	text, _ := json.Marshal([]any{all, ages, p.hospital.Connected(), diagnoses, p.ceremony(), describeHome(p.hospital.Home)})
 	return fmt.Sprintf("%x", sha256.Sum256(text))[:16]
 }
 
