@@ -2,12 +2,14 @@ package service
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/internal/node/health"
 	"consilium/internal/node/noticelog"
 	"consilium/node"
 	"consilium/node/internal/condition"
@@ -35,6 +37,9 @@ func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 	view.NoteOutage(s.outageOf(study))
 
 	c := life.Condition(view, time.Now())
+	if c.Health != nil {
+		c.Health.Retry = s.describeRetry(study)
+	}
 	if isHeldBack { // the number of hospitals online is not the cause
 		c.Paused = nil
 		c.Waiting = nil
@@ -53,6 +58,30 @@ func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 		c.Health = nil
 	}
 	return c
+}
+
+// describeRetry says when this hospital's program is started again, or returns "" unless the study waits for that.
+func (s *Service) describeRetry(study *proposal.Study) string {
+	failure := s.lifeOf(study).Failure()
+	held, isHeld := errors.AsType[*outage.Error](s.outageOf(study))
+	if !isHeld && !isOutage(failure.Err) {
+		return ""
+	}
+
+	due := failure.Due()
+	if isHeld {
+		due = held.Retry // zero for the first attempts, which follow each other without a pause
+	}
+	return formatRetry(study.Name, due) + "."
+}
+
+// formatRetry returns a sentence without its full stop. due is zero if it is not known.
+func formatRetry(study string, due time.Time) string {
+	when := "within five minutes" // the longest backoff
+	if !due.IsZero() {
+		when = "at " + due.Format("15:04:05 MST")
+	}
+	return fmt.Sprintf("The program is retried %s, or at once by `hospital-node study approve %s`", when, study)
 }
 
 // describeBlock says why this hospital can neither sign nor begin a study at present.
@@ -139,7 +168,7 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 		if study.Whole {
 			return c.Paused.Sentences(round) + " " + s.describeStop(study)
 		}
-		return c.Paused.Sentences(round)
+		return c.Paused.Sentences(round) + describeRetryThere(study, c.Paused)
 	}
 
 	if known && len(c.Waiting) > 0 { // clients match "Round 12" and ", waiting for "
@@ -156,6 +185,14 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 		text += " " + out.String()
 	}
 	return text
+}
+
+// describeRetryThere returns a further sentence on a pause for which another hospital's program may be to blame, or "".
+func describeRetryThere(p *proposal.Study, paused *health.Pause) string {
+	if len(paused.Failing) == 0 || p.Spec.Kind() != study.Program {
+		return ""
+	}
+	return " " + formatRetry(p.Name, time.Time{}) + " there."
 }
 
 // describeBlockage names the paused study for which all approved ones wait, or returns "".

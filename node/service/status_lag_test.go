@@ -64,6 +64,12 @@ func TestSlowAndLeftOutHospitalsAreNamed(t *testing.T) {
 			warnings := f.Hospital(0).Status().Warnings
 			return warnings, strings.Contains(strings.Join(warnings, "\n"), "study pilot: "+leftOut)
 		})
+		for i, want := range map[int]bool{0: false, 3: true} {
+			here := f.wait(i, name, proposal.Running).Health.LeftOut
+			if strings.Contains(here, "left out of the last") != want || want && !strings.Contains(here, "cannot compute") {
+				t.Errorf("hospital %d says of itself: %q", i+1, here)
+			}
+		}
 		metrics := httptest.NewRecorder()
 		f.Hospital(0).Monitor().ServeHTTP(metrics, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 		if !strings.Contains(metrics.Body.String(), "\nconsilium_study_waited_seconds{hospital=\"h3\"} ") {

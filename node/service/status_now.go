@@ -52,7 +52,7 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 		if failure.Unwritten {
 			return "Finished, but " + self + " could not write the results: " + failure.Err.Error()
 		}
-		return self + " cannot take part yet: " + failure.Err.Error()
+		return self + " cannot take part yet: " + c.Health.WithRetry(failure.Err.Error())
 	}
 
 	end, _ := study.End()

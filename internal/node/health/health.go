@@ -57,6 +57,8 @@ type Report struct {
 	Awaited      map[string]Reason `json:"awaited,omitempty"`      // by hospital
 	Failing      []string          `json:"failing,omitempty"`      // hospitals that report that they cannot compute, awaited or not
 	Failure      string            `json:"failure,omitempty"`      // this node's own error, which must not leave the hospital
+	Retry        string            `json:"retry,omitempty"`        // sentences on when a program with that failure is started again
+	LeftOut      string            `json:"left_out,omitempty"`     // see [Lag.LeftOutHere]
 	LastSums     map[string]Sum    `json:"last_sums,omitempty"`    // by hospital, the last that included its update
 
 	// NoUpdateSince is set while this hospital follows the rounds but fails to compute its updates, as when its program crashes.
@@ -103,13 +105,21 @@ func (r *Report) Summary(now time.Time) string {
 	return text
 }
 
+// WithRetry appends Retry, if there is one, to the text of a failure. r may be nil.
+func (r *Report) WithRetry(failure string) string {
+	if r == nil || r.Retry == "" {
+		return failure
+	}
+	return strings.TrimSuffix(failure, ".") + ". " + r.Retry
+}
+
 // Problem describes a stalled study for an operator, with the next step. It returns "" for any other, and r may be nil.
 func (r *Report) Problem(now time.Time) string {
 	switch {
 	case !r.IsStalled():
 		return ""
 	case r.Failure != "":
-		return fmt.Sprintf("this hospital cannot take part in study %s, and keeps trying: %s", r.Study, r.Failure)
+		return fmt.Sprintf("this hospital cannot take part in study %s, and keeps trying: %s", r.Study, r.WithRetry(r.Failure))
 	}
 
 	state := "is stalled"

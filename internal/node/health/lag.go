@@ -14,6 +14,8 @@ import (
 type Lag struct {
 	Waited  *Waits // nil before the first round has ended
 	LeftOut []LeftOut
+
+	LeftOutHere string // sentences on why the latest sums lack this hospital's own updates, or ""
 }
 
 // Waits is the field "waited" of `status --json` and `study list --json`.

@@ -2,12 +2,14 @@ package attendance
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/internal/node/health"
 	"consilium/node"
 	"consilium/node/rounds"
@@ -34,6 +36,8 @@ type Ledger struct {
 	report  health.Lag
 	streaks []streak // by party
 	next    uint64   // the round after the latest that has ended here
+
+	hasNoUpdate bool // this hospital has failed to compute that of the running round
 
 	saved   *health.Waits
 	savedAt time.Time
@@ -63,9 +67,11 @@ func NewLedger(h *node.Hospital, s *study.Study, approved func(protocol.Party) b
 
 // Observe records a step of the study, and returns the report as it stands.
 func (l *Ledger) Observe(p rounds.Progress) health.Lag {
+	l.hasNoUpdate = l.hasNoUpdate || p.NoUpdate != ""
 	if p.Finished != nil {
 		l.addWaits(p)
 		l.countSum(p.Finished)
+		l.hasNoUpdate = false
 	}
 	if p.Complete || p.Ended != nil || time.Since(l.savedAt) >= saveEvery {
 		l.Save()
@@ -89,7 +95,7 @@ func (l *Ledger) addWaits(p rounds.Progress) {
 func (l *Ledger) countSum(r *rounds.RoundReport) {
 	if r.Round != l.next { // this hospital has skipped rounds, and does not know who was in them
 		clear(l.streaks)
-		l.report.LeftOut = nil
+		l.report = health.Lag{Waited: l.report.Waited}
 	}
 	l.next = r.Round + 1
 	if r.Unopened != "" || trainer.SumsMetrics(r.Step) { // hospitals may abstain from a sum of metrics
@@ -99,6 +105,7 @@ func (l *Ledger) countSum(r *rounds.RoundReport) {
 	h := l.hospital
 	included := protocol.NewSet(r.Included...)
 	l.report.LeftOut = nil
+	l.report.LeftOutHere = l.countOwn(r)
 	for _, party := range h.Others() {
 		s := &l.streaks[party]
 		if included.Has(party) {
@@ -119,6 +126,28 @@ func (l *Ledger) countSum(r *rounds.RoundReport) {
 			h.Logger.Warn("study " + l.study.Name + ": " + out.Warning())
 		}
 	}
+}
+
+// countOwn extends or ends this hospital's own streak, and returns health.Lag.LeftOutHere.
+func (l *Ledger) countOwn(r *rounds.RoundReport) string {
+	self := l.hospital.Self
+	s := &l.streaks[self]
+	if s.sums++; slices.Contains(r.Included, self) || !l.contributes(self) {
+		s.sums = 0
+	}
+	if s.sums < minMissedSums {
+		return ""
+	}
+
+	why := "Its updates have not reached the others in time: check this machine's load and its connections, or raise `training` in " +
+		"[deadlines] of the next study."
+	if r.Barred.Has(self) {
+		why = "An earlier sum at the same model lacked it, and comparing the two would reveal its own totals. It takes part again once " +
+			"the study reaches a new model."
+	} else if l.hasNoUpdate {
+		why = "It cannot compute its updates, and the node's log has the error."
+	}
+	return fmt.Sprintf("This hospital has been left out of the last %s sums. %s", words.Thousands(s.sums), why)
 }
 
 // contributes reports whether a hospital is meant to be in the sums.

@@ -153,7 +153,7 @@ func (t *Tracker) Interrupt(now time.Time) {
 	defer t.mu.Unlock()
 
 	t.latest = nil
-	t.lag.LeftOut = nil
+	t.lag = health.Lag{Waited: t.lag.Waited}
 	t.pace.interrupted = true
 	t.pace.setTraining(false, now)
 }
@@ -172,6 +172,7 @@ func (t *Tracker) judge(c Condition, v View, now time.Time) *health.Report {
 		Stage:    cmp.Or(v.Stage, health.Running),
 		LastSum:  t.pace.lastSum,
 		Failure:  v.Failure,
+		LeftOut:  t.lag.LeftOutHere,
 		Failing:  v.Roster.Names(v.Failing.And(v.Participants).Parties()),
 		Awaited:  map[string]health.Reason{},
 		LastSums: map[string]health.Sum{},

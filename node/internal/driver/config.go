@@ -104,4 +104,5 @@ type RoundReport struct {
 	Seconds  float64          `json:"seconds"`
 	Unopened string           `json:"unopened,omitempty"` // why the round has no sum, or empty
 	Trains   int              `json:"-"`                  // as in Step
+	Barred   protocol.Set     `json:"-"`                  // as in Rule
 }

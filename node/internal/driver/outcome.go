@@ -40,6 +40,7 @@ func (n *Node) conclude(o protocol.Outcome) error {
 		Seconds:  time.Since(n.started).Seconds(),
 		Unopened: o.Unopened,
 		Trains:   n.step.Trains,
+		Barred:   n.rule.Barred,
 	}
 	if err := n.appendHistory(report); err != nil {
 		return err

@@ -47,6 +47,9 @@ func IsShortage(home string, err error) bool {
 	return node.NoRoom(home, err) != "" || errors.Is(err, syscall.EMFILE) || errors.Is(err, syscall.ENFILE)
 }
 
+// Due returns the latest time of the next attempt.
+func (f Failure) Due() time.Time { return f.at.Add(RetryAfter) }
+
 // MayRetry reports whether it is time for the next attempt. It is true for the zero value.
 func (f Failure) MayRetry(now time.Time) bool {
 	return now.Sub(f.at) >= RetryAfter || f.disk.hasRoom(now)

@@ -35,6 +35,9 @@ func (s *schedule) expectHeldUp(name string, failing ...*hospital) {
 		if got, want := strings.Contains(l.Now, "the training program: "), slices.Contains(failing, h); got != want {
 			s.t.Errorf("%s says: %s", h.name, l.Now)
 		}
+		if !strings.Contains(l.Now, "The program is retried ") || !strings.Contains(l.Now, "at once by `hospital-node study approve "+name) {
+			s.t.Errorf("%s does not say when the program is retried: %s", h.name, l.Now)
+		}
 	}
 }
 

@@ -55,8 +55,9 @@ type doctorReport struct {
 	Problems   []string         `json:"problems"`
 	Notes      []string         `json:"notes"` // nothing is wrong, but people may want to know
 
-	testKey bool   // the roster's Paillier key protects nothing
-	quorum  string // in words
+	testKey   bool   // the roster's Paillier key protects nothing
+	isLeftOut bool   // of the sums of the running study
+	quorum    string // in words
 }
 
 type doctorHospital struct {
@@ -73,6 +74,8 @@ type setting struct {
 	Origin string `json:"origin"` // a flag, a variable of the environment, a file or the default
 }
 
+const originDefault = "default"
+
 // NewDoctor returns the command `doctor`.
 func NewDoctor(a *cli.App) *cobra.Command {
 	f := &doctorFlags{}
@@ -81,10 +84,10 @@ func NewDoctor(a *cli.App) *cobra.Command {
 		Short: "Diagnose connections, clock, disk and settings",
 		Args:  cli.NoArgs,
 		Long: "Reports whether each member is reachable and, if not, why. It also checks the clock, the disk, the\n" +
-			"limit on open files and whether programs can start, and lists every setting with its origin. If the\n" +
-			"node is running, it also reports a stalled study and any error that keeps this hospital from\n" +
-			"computing its part. The exit code is 0 if all is well, 2 if a hospital is unreachable, 4 for an\n" +
-			"invalid file, and 1 for any other problem.",
+			"limit on open files and whether programs can start, and lists the settings that are not defaults\n" +
+			"(--verbose lists all). If the node is running, it also reports a stalled study, any error that keeps\n" +
+			"this hospital from computing its part, and why the sums leave it out. The exit code is 0 if all is\n" +
+			"well, 2 if a hospital is unreachable, 4 for an invalid file, and 1 for any other problem.",
 		Example: "  hospital-node doctor --home north",
 		RunE: a.Reports(func(cmd *cobra.Command, _ []string) (any, error) {
 			f.given = cmd.Flags()
@@ -110,6 +113,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}
+	awaitConfirmedRoster(ctx, f.home)
 	file := cmp.Or(f.roster, filepath.Join(f.home, node.RosterFile))
 	if f.roster == "" && !cli.Exists(file) && invitation.Begun(f.home) {
 		return examineJoining(ctx, f, home)
@@ -166,6 +170,7 @@ func examine(ctx context.Context, f *doctorFlags) (*doctorReport, error) {
 	r.examineShare(f.home, members, self)
 	r.examinePrograms(f.home, home, members, self)
 
+	awaitConnections(ctx, f.home, members)
 	s, err := node.Look(ctx, f.home, node.Options{Roster: members})
 	if err != nil {
 		r.Problems = append(r.Problems, "could not contact the other hospitals: "+err.Error())
@@ -285,6 +290,9 @@ func (r *doctorReport) examineNode(s node.Status, home node.Settings) {
 		if h := s.Health; h != nil && !h.IsStalled() {
 			r.Notes = append(r.Notes, fmt.Sprintf("Study %s is %s. %s", h.Study, h.Stage, h.Summary(time.Now())))
 		}
+		if r.isLeftOut = s.Health != nil && s.Health.LeftOut != ""; r.isLeftOut {
+			r.Notes = slices.Insert(r.Notes, 0, s.Health.LeftOut)
+		}
 		for _, problem := range problemsOf(s) {
 			if !slices.Contains(r.Problems, problem) {
 				r.Problems = append(r.Problems, problem)
@@ -374,7 +382,7 @@ func settingsOf(f *doctorFlags, home node.Settings) ([]setting, error) {
 		if run.Flags().Lookup(e.Key) != nil {
 			continue // below
 		}
-		s := setting{e.Key, e.Default, "default"}
+		s := setting{e.Key, e.Default, originDefault}
 		if e.Value != "" {
 			s = setting{e.Key, e.Value, file}
 		}
@@ -389,7 +397,7 @@ func settingsOf(f *doctorFlags, home node.Settings) ([]setting, error) {
 		if flag.Hidden || flag.Name == "help" {
 			return
 		}
-		s := setting{flag.Name, flag.Value.String(), "default"}
+		s := setting{flag.Name, flag.Value.String(), originDefault}
 		if several, is := flag.Value.(pflag.SliceValue); is {
 			s.Value = strings.Join(several.GetSlice(), " ")
 		}

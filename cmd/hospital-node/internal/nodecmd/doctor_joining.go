@@ -4,14 +4,47 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"os"
+	"path/filepath"
+	"time"
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/home"
+	"consilium/cmd/hospital-node/internal/membercmd"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/joining"
+	"consilium/node/roster"
 )
+
+// settlingTime is how long after a confirmation doctor waits for the new roster, and after that for the connections under it.
+const settlingTime = 10 * time.Second
+
+// settlingLeft returns what remains of settlingTime since a file of a home was written.
+func settlingLeft(dir, file string) time.Duration {
+	info, err := os.Stat(filepath.Join(dir, file))
+	if err != nil {
+		return 0
+	}
+	return settlingTime - max(0, time.Since(info.ModTime()))
+}
+
+// awaitConfirmedRoster lets a running node put in force a roster that has just been confirmed here.
+func awaitConfirmedRoster(ctx context.Context, dir string) {
+	membercmd.AwaitNode(ctx, dir, settlingLeft(dir, invitation.File), func() bool {
+		s, err := home.Membership(dir)
+		return err != nil || s.Confirmed == ""
+	})
+}
+
+// awaitConnections lets a running node connect under a new roster. Its first dials fail at the members that do not have it yet.
+func awaitConnections(ctx context.Context, dir string, members *roster.Roster) {
+	membercmd.AwaitNode(ctx, dir, settlingLeft(dir, node.RosterFile), func() bool {
+		s, err := node.ReadStatus(dir)
+		return err == nil && s.Epoch == members.Epoch && len(s.Connected) == len(members.Members)-1
+	})
+}
 
 // examineJoining checks a home whose federation is still being founded: the machine, the ports, and the hospital that has invited
 // it. If all that is well, the error says what the home waits for.

@@ -49,6 +49,8 @@ func (r *doctorReport) print(a *cli.App) {
 	switch {
 	case len(r.Problems) > 0:
 		a.Printf("%s of %s has a problem:\n  %s\n", r.Name, r.Federation, strings.Join(r.Problems, "\n  "))
+	case r.isLeftOut:
+		a.Printf("%s of %s works, but is being left out of the sums.\n", r.Name, r.Federation)
 	case r.testKey:
 		a.Printf("%s of %s works, but its scheme paillier is unfit for real patients.\n", r.Name, r.Federation)
 	default:
@@ -86,8 +88,16 @@ func (r *doctorReport) print(a *cli.App) {
 		a.Printf("%-12s %s\n", "table", r.Table)
 	}
 	a.Printf("%-12s %.1f GB free\n%-12s %d\n", "disk", float64(r.DiskFree)/1e9, "open files", r.OpenFiles)
-	a.Printf("%-12s kernel %s\n\nSettings, and where they come from:\n", "Paillier", r.Kernel)
+	a.Printf("%-12s kernel %s\n", "Paillier", r.Kernel)
+
+	heading := "Settings that are not defaults (--verbose lists all)"
+	if a.Verbose {
+		heading = "Settings, and where they come from"
+	}
+	a.Printf("\n%s:\n", heading)
 	for _, s := range r.Settings {
-		a.Printf("  %-10s %s  (%s)\n", s.Name, cmp.Or(s.Value, "none"), s.Origin)
+		if a.Verbose || s.Origin != originDefault {
+			a.Printf("  %-10s %s  (%s)\n", s.Name, cmp.Or(s.Value, "none"), s.Origin)
+		}
 	}
 }

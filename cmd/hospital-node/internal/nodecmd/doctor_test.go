@@ -1,13 +1,18 @@
 package nodecmd
 
 import (
+	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/durable"
 	"consilium/internal/node/health"
 	"consilium/internal/node/noticelog"
 	"consilium/internal/node/reads"
@@ -15,6 +20,7 @@ import (
 	"consilium/node"
 	"consilium/node/nodetest"
 	"consilium/node/proposal"
+	"consilium/node/store"
 )
 
 func TestDoctorComparesClocks(t *testing.T) {
@@ -63,6 +69,58 @@ func TestDoctorFollowsTheStudy(t *testing.T) {
 	r.examineNode(status, node.Settings{})
 	if len(r.Problems) != 1 || !strings.Contains(r.Problems[0], study.Failure) {
 		t.Errorf("problems %q, want this node's failure", r.Problems)
+	}
+}
+
+func TestBeingLeftOutIsANote(t *testing.T) {
+	const why = "This hospital has been left out of the last 40 sums."
+	r := &doctorReport{Name: "chur", Federation: "heart"}
+	r.examineNode(node.Status{Running: true, Updated: time.Now().Add(time.Hour), Health: &health.Report{LeftOut: why}}, node.Settings{})
+
+	var printed strings.Builder
+	r.print(&cli.App{Stdout: &printed})
+	if want := "chur of heart works, but is being left out of the sums.\nNote: " + why; r.Problems != nil || !strings.HasPrefix(printed.String(), want) {
+		t.Errorf("problems %q, and the text\n%s", r.Problems, &printed)
+	}
+}
+
+func TestDoctorListsDefaultsOnlyOnRequest(t *testing.T) {
+	r := &doctorReport{Settings: []setting{{"relay", "true", "config.toml"}, {"metrics", "nowhere", originDefault}}}
+	for _, isVerbose := range []bool{false, true} {
+		var printed strings.Builder
+		r.print(&cli.App{Stdout: &printed, Verbose: isVerbose})
+		if text := printed.String(); !strings.Contains(text, "relay") || strings.Contains(text, "metrics") != isVerbose {
+			t.Errorf("with --verbose=%v:\n%s", isVerbose, text)
+		}
+	}
+}
+
+func TestDoctorWaitsForConnectionsOnlyUnderANewRoster(t *testing.T) {
+	members := nodetest.Honest(t, 3).Roster
+	for _, c := range []struct{ age, connects, want time.Duration }{
+		{0, 3 * time.Second, 3 * time.Second}, {0, time.Hour, settlingTime}, {time.Minute, time.Hour, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			home := t.TempDir()
+			lock, err := store.LockHome(home)
+			require.NoError(t, err)
+			defer lock.Unlock()
+
+			begun := time.Now()
+			file := filepath.Join(home, node.RosterFile)
+			require.NoError(t, errors.Join(os.WriteFile(file, nil, 0o600), os.Chtimes(file, begun, begun.Add(-c.age))))
+			defer time.AfterFunc(c.connects, func() {
+				status := node.Status{Epoch: members.Epoch, Connected: []string{"h2", "h3"}, Updated: time.Now()}
+				if err := durable.WriteJSON(filepath.Join(home, "status.json"), status); err != nil {
+					t.Error(err)
+				}
+			}).Stop()
+
+			awaitConnections(t.Context(), home, members)
+			if waited := time.Since(begun); waited < c.want || waited > c.want+time.Second {
+				t.Errorf("%+v: it waits %v", c, waited)
+			}
+		})
 	}
 }
 

@@ -107,6 +107,9 @@ func showStatus(ctx context.Context, a *cli.App, dir string) (*statusReport, err
 		if h := s.Health; h != nil && (!h.IsStalled() || h.Failure != "") { // otherwise it is among the problems, below
 			a.Printf("%s\n", h.Summary(time.Now()))
 		}
+		if h := s.Health; h != nil && h.LeftOut != "" {
+			a.Printf("%s\n", h.LeftOut)
+		}
 		for _, sentence := range s.Waited.Sentences() {
 			a.Printf("%s\n", sentence)
 		}
