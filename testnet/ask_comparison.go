@@ -10,6 +10,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
 	"consilium/internal/model/localfit"
+	"consilium/internal/model/note"
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
@@ -121,12 +122,15 @@ func meanExamples(training curve.Report) int {
 // modelText is [AskReport.Text] for a single trained model. Its result comes last, where a terminal still shows it.
 func (r *AskReport) modelText(d *table.Dictionary) string {
 	answer := r.Answers[0]
-	note := answer.NoteFacts.OnRun(answer.Note)
+	remarks := answer.NoteFacts.OnRun(answer.Note)
+	if r.comparison != "" { // which has test patients, and says that the saved model has none
+		remarks = strings.Replace(remarks, " "+note.Untested, "", 1)
+	}
 	answer.Note = ""
 	result := strings.Replace(report.Text(answer, d), answer.Question+"\n", "", 1)
 	text := r.checkText() + r.runText() + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.comparison
 
-	cautions := []string{note}
+	cautions := []string{remarks}
 	for _, training := range r.Training {
 		cautions = slices.Concat(cautions, training.Unjudged, training.RemarkCautions())
 	}

@@ -97,9 +97,9 @@ func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
 	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model")
 	w.expect(printed, "Training a regression", "30 sums", "22 were training steps", "estimated through noise", "bern alone", "The saved one has learned from all")
 	w.expect(w.read("model/index.html"), "estimated through noise from the training patients")
-	for _, ofExactStudies := range []string{"The remedies are", "All other rounds wait"} {
-		if strings.Contains(printed, ofExactStudies) {
-			t.Errorf("a private demo prints %q:\n%s", ofExactStudies, printed)
+	for _, untrue := range []string{"The remedies are", "All other rounds wait", "No patient was held back"} {
+		if strings.Contains(printed, untrue) {
+			t.Errorf("a private demo prints %q:\n%s", untrue, printed)
 		}
 	}
 

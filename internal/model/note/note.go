@@ -24,3 +24,6 @@ func (f Facts) OnRun(note string) string {
 	}
 	return strings.TrimSpace(note)
 }
+
+// Untested is the sentence of a private model that has learned from all patients.
+const Untested = "No patient was held back for a test."
