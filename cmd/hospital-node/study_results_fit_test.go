@@ -1,10 +1,13 @@
 package main
 
 import (
+	"archive/zip"
 	"fmt"
+	"io/fs"
 	"math"
 	"math/rand/v2"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -54,7 +57,7 @@ func TestADemoShowsAValleyAndAnotherUnit(t *testing.T) {
 	}
 }
 
-func TestAFindingStandsBesideTheFirstFigureButNotOverSSH(t *testing.T) {
+func TestLocalFiguresStandBesideTheFirstOneAndReachNoOutlet(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
@@ -64,14 +67,35 @@ func TestAFindingStandsBesideTheFirstFigureButNotOverSSH(t *testing.T) {
 	name := w.latestStudy("testnet/chur", 1)
 	w.run(exitOK, "study watch --home testnet/chur "+name)
 	figuresAfter(t, w.run(exitOK, "study results --home testnet/chur "+name), `AUC .*\nOnly for this hospital.*\n  Glucose is typically ([\d.]+) here`)
+	w.expect(w.run(exitOK, "study results --json --home testnet/chur "+name), `"comparison"`, "Chur's patients alone")
 
-	for _, isJSON := range []bool{false, true} {
-		var printed strings.Builder
-		remote := studycmd.New(&cli.App{Stdout: &printed, Stderr: &printed, Remote: true, JSON: isJSON}, &cobra.Command{})
-		remote.SetArgs([]string{"results", "--home", filepath.Join(w.dir, "testnet/chur"), name})
-		require.NoError(t, remote.ExecuteContext(t.Context()))
-		if text := printed.String(); text == "" || strings.Contains(text, "typically") || strings.Contains(text, "local_fit") {
-			t.Errorf("want the results without the findings over ssh, got:\n%s", text)
+	outlets := map[string]string{"index.html": w.read("testnet/chur/results/*/index.html")}
+	for _, command := range []string{"results", "watch", "list"} {
+		for _, isJSON := range []bool{false, true} {
+			var printed strings.Builder
+			remote := studycmd.New(&cli.App{Stdout: &printed, Stderr: &printed, Remote: true, JSON: isJSON}, &cobra.Command{})
+			remote.SetArgs([]string{command, "--home", filepath.Join(w.dir, "testnet/chur"), name})
+			require.NoError(t, remote.ExecuteContext(t.Context()))
+			outlets[fmt.Sprint(command, " over ssh, JSON: ", isJSON)] = printed.String()
+		}
+	}
+
+	w.run(exitOK, "model export --home testnet/chur --out model.json --study "+name)
+	outlets["model export"] = w.read("model.json")
+	w.run(exitOK, "record export --home testnet/chur --out record.zip "+name)
+	archive, err := zip.OpenReader(filepath.Join(w.dir, "record.zip"))
+	require.NoError(t, err)
+	defer archive.Close()
+	for _, file := range archive.File {
+		text, err := fs.ReadFile(archive, file.Name)
+		require.NoError(t, err)
+		outlets["record export: "+file.Name] = string(text)
+	}
+
+	local := regexp.MustCompile(`typically|local_fit|"comparison"|"alone":\s*[{\d]|Chur(&#39;s|'s)?( patients)? alone|[Aa]t Chur\b`)
+	for outlet, text := range outlets {
+		if found := local.FindString(text); text == "" || found != "" {
+			t.Errorf("%s is empty, or has %q:\n%s", outlet, found, text)
 		}
 	}
 }

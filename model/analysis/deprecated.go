@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"context"
 	"math"
 	"slices"
 
@@ -62,4 +63,12 @@ func (a *Asked) add(v *table.Variable, values []float64) {
 	for level := 1; level < len(v.Levels); level++ {
 		column(v.Name+v.Levels[level], func(x float64) float64 { return num.Indicator(x == float64(level)) })
 	}
+}
+
+// RightAlone returns the final accuracy that the network would have if it were trained on this hospital's patients alone.
+//
+// Deprecated: use [Together.ScoreAlone].
+func (t Together) RightAlone(ctx context.Context, rows *table.Table) (share float64, ok bool) {
+	scored, ok := t.ScoreAlone(ctx, rows)
+	return scored.Metrics["accuracy"], ok
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"consilium/internal/model/curve"
 	"consilium/model/table"
 )
 
@@ -26,12 +27,29 @@ func (t Together) Baseline() Together {
 
 func (q *Question) isBaseline() bool { return q.network() != nil && q.network().IsBaseline }
 
-// RightAlone returns the final accuracy that the network would have if it were trained on this hospital's patients alone.
-func (t Together) RightAlone(ctx context.Context, rows *table.Table) (share float64, ok bool) {
-	for _, q := range t {
-		if n := q.network(); n != nil && n.Classifies() && !n.OnShares {
-			return n.AccuracyAlone(ctx, q.usable(rows))
-		}
+// ScoreAlone trains the first classifying network on this hospital's patients alone, and evaluates it on the hospital's test patients. It
+// reports false if there is no such network, or its training fails.
+func (t Together) ScoreAlone(ctx context.Context, rows *table.Table) (scored curve.Scored, ok bool) {
+	if i := slices.IndexFunc(t, (*Question).classifiesBySums); i >= 0 {
+		scored = t[i].network().ScoreAlone(ctx, t[i].usable(rows))
+		scored.Question = i + 1
 	}
-	return 0, false
+	return scored, len(scored.Metrics) > 0
+}
+
+// ScoreChosen is ScoreAlone for the network that all hospitals have trained.
+func (t Together) ScoreChosen(known Known, rows *table.Table) curve.Scored {
+	i := slices.IndexFunc(t, (*Question).classifiesBySums)
+	if i < 0 {
+		return curve.Scored{}
+	}
+
+	own := t.parts(known)[i]
+	q := t[i].given(own)
+	return q.network().ScoreChosen(own, q.usable(q.contributed(rows)))
+}
+
+func (q *Question) classifiesBySums() bool {
+	n := q.network()
+	return n != nil && n.Classifies() && !n.OnShares
 }

@@ -13,8 +13,10 @@ import (
 	"consilium/internal/model/curve"
 	"consilium/internal/model/localfit"
 	"consilium/internal/model/outofrange"
+	"consilium/internal/model/verdict"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/node/resultdir"
+	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/node/internal/attendance"
 	"consilium/node/study"
@@ -23,6 +25,7 @@ import (
 type resultsView struct {
 	ID                           string
 	Why                          string // why there are no results, or none on this page
+	Verdicts                     []verdictView
 	Answers, Training            template.HTML
 	Stopped                      bool
 	Finished, Hospitals, Contact string
@@ -30,6 +33,12 @@ type resultsView struct {
 	OutOfRange, LocalFit         []string
 	Waited                       []string
 	Files                        []fileView
+}
+
+// verdictView is the answer of a network, in short.
+type verdictView struct {
+	Headline           string
+	Omissions, Benefit []string
 }
 
 type fileView struct {
@@ -88,8 +97,12 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 		v.Contact = contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
 		hospitals := slices.DeleteFunc(hospitalsOf(facts), facts.Spec.Helps)
 		v.Hospitals = words.And(words.Names(hospitals))
-		if v.Answers, err = p.answers(facts.Spec, f.Path, hospitals, f.Ended, trainings != nil); err != nil {
-			return err
+		// There are none of a study that stopped, or of an earlier version: people read the files.
+		if answers, err := p.service.Answers(facts.Spec, f.Path); err == nil && answers != nil {
+			v.Verdicts = verdictsOf(answers, trainings)
+			if v.Answers, err = p.answers(facts.Spec, answers, hospitals, f.Ended, trainings != nil); err != nil {
+				return err
+			}
 		}
 	}
 
@@ -106,14 +119,21 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 		"/studies"}}, v)
 }
 
-// answers renders the answers of a study that asks questions, recomputed from its final state. Other kinds have files. If the study
-// trains, its learning curve says who was missing.
-func (p *Server) answers(s *study.Study, folder string, hospitals []string, when time.Time, trains bool) (template.HTML, error) {
-	answers, err := p.service.Answers(s, folder)
-	if err != nil || answers == nil {
-		return "", nil //nolint:nilerr // of a study that stopped, or of an earlier version: people read the files
+func verdictsOf(answers []analysis.Answer, trainings []curve.Report) (all []verdictView) {
+	for _, r := range trainings {
+		if r.Question < 1 || r.Question > len(answers) {
+			continue
+		}
+		v := verdictView{verdict.Headline(answers[r.Question-1].Protected()), r.Omissions(), r.Benefit()}
+		if v.Headline != "" || v.Benefit != nil {
+			all = append(all, v)
+		}
 	}
+	return all
+}
 
+// answers renders the answers of a study that asks questions. If the study trains, its learning curve says who was missing.
+func (p *Server) answers(s *study.Study, answers []analysis.Answer, hospitals []string, when time.Time, trains bool) (template.HTML, error) {
 	missing, err := attendance.Read(p.hospital.Home, s)
 	if err != nil {
 		return "", err

@@ -164,6 +164,9 @@ func (s *Service) fetchResults(ctx context.Context) {
 		// Only a hospital that has begun a training has a table for it, and its program must not run twice.
 		hasTrained := mine.Stage == proposal.Began && (s.running == nil || s.running.study.ID != study.ID)
 		s.download(ctx, study, func() bool {
+			s.saving.Store(study.ID, true)
+			defer s.saving.Delete(study.ID)
+
 			r, _, ok := s.fetchResult(ctx, study, signed, from)
 			if ok && hasTrained && r.Ended == nil {
 				s.evaluateKept(ctx, study, r.State)

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"consilium/internal/base/panics"
@@ -18,8 +19,8 @@ import (
 	"consilium/protocol"
 )
 
-// aloneQueue schedules what this hospital's program does alone after a training, one study at a time: a script's last run, and the copy
-// of alone=True. Only the main loop touches it.
+// aloneQueue schedules what this hospital does alone after a training, one study at a time: a script's last run, the copy of
+// alone=True, and a network's baseline. Only the main loop touches it.
 type aloneQueue struct {
 	settled map[protocol.Hash]bool  // studies that need no further attempt while this node runs
 	retries map[protocol.Hash]retry // of those whose program could not start
@@ -61,7 +62,9 @@ func (s *Service) scheduleAlone(ctx context.Context) {
 			if mine := p.Said(e.self); q.settled[p.ID] || mine == nil || mine.Stage != proposal.Ended {
 				continue
 			}
-			if keys := programKeys(p.Spec); !keys.IsDefined("alone") && !keys.IsDefined("loop") || s.lifeOf(p).IsDeleted() {
+			keys := programKeys(p.Spec)
+			mayBeDue := keys.IsDefined("alone") || keys.IsDefined("loop") || p.Spec.Asks() && p.Spec.HasCurve()
+			if !mayBeDue || s.lifeOf(p).IsDeleted() {
 				q.settled[p.ID] = true
 			} else if no, isRejected := s.signer.facts.rejection(p); isRejected && !no.Follows { // a restored home's no came after the end
 				q.settled[p.ID] = lastrun.Cancel(s.hospital.StudyDir(p.Hash)) == nil
@@ -90,7 +93,7 @@ func (s *Service) startAlone(ctx context.Context, e *epoch, p *proposal.Study) {
 			return err
 		})
 		if err != nil {
-			s.hospital.Logger.Error("add this hospital's own run of the program to the results", "study", p.Name, "error", err)
+			s.hospital.Logger.Error("add this hospital's own run to the results", "study", p.Name, "error", err)
 		}
 
 		isInterrupted := training.Err() != nil
@@ -119,6 +122,10 @@ func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Stu
 	}
 	if err != nil || r.Ended != nil {
 		return false, err
+	}
+
+	if p.Spec.Asks() {
+		return false, s.compareLater(ctx, place, p, r.State)
 	}
 
 	source := sourceOf(s.hospital, p, place.Roster)
@@ -161,7 +168,7 @@ func isAloneDue(dir, results string) (bool, error) {
 		return true, nil
 	}
 	reports, err := curve.Read(results)
-	return err == nil && len(reports) > 0 && reports[0].AwaitsAlone, err
+	return slices.ContainsFunc(reports, func(r curve.Report) bool { return r.AwaitsAlone }), err
 }
 
 // approveAgain serves the approval of a finished study whose program is still to run here: it names another folder, or lifts a hold. It

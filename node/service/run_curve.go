@@ -19,12 +19,13 @@ type Curve struct {
 
 // accuracyLog collects the Curve of a running study.
 type accuracyLog struct {
-	mu    sync.Mutex
-	curve Curve
+	mu      sync.Mutex
+	curve   Curve
+	compare comparer // nil until the baseline is trained
 }
 
 // watch wraps the work of a study that trains a network, so that each round adds a point to the curve. It also trains the local
-// baseline in the background, and gives its accuracy to the tracker, if there is one. Other work is returned unchanged.
+// baseline in the background, and gives its metrics to the tracker, if there is one. Other work is returned unchanged.
 func (a *accuracyLog) watch(ctx context.Context, work rounds.Work, tracker *training.Tracker) rounds.Work {
 	q, asks := work.(rounds.Questions)
 	if !asks || q.Ask.Weights() == 0 {
@@ -32,13 +33,22 @@ func (a *accuracyLog) watch(ctx context.Context, work rounds.Work, tracker *trai
 	}
 
 	rows := q.Rows
+	if tracker != nil && rows.Rows > 0 {
+		tracker.AwaitComparison()
+	}
 	go panics.Catch(func() error { // the study does not depend on this baseline
-		if share, ok := q.Ask.RightAlone(ctx, rows); ok {
-			if tracker != nil {
-				tracker.NoteAlone(share)
-			}
-			a.mu.Lock()
-			defer a.mu.Unlock()
+		metrics, compare := trainBaseline(ctx, work.(rounds.Questions))
+		if ctx.Err() != nil {
+			return nil
+		}
+		if tracker != nil && metrics != nil {
+			tracker.NoteAlone(metrics)
+		}
+
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		a.compare = compare
+		if share, has := metrics["accuracy"]; has {
 			a.curve.Alone = &share
 		}
 		return nil

@@ -1,9 +1,16 @@
 package service
 
 import (
+	"fmt"
+	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"consilium/internal/test/await"
+	"consilium/node/job"
 	"consilium/node/proposal"
+	"consilium/node/study"
 )
 
 // TestArriving: only a hospital that takes part waits for results, and only until it has them.
@@ -21,4 +28,23 @@ func TestArriving(t *testing.T) {
 			t.Errorf("%+v: %v", c, got)
 		}
 	}
+}
+
+func TestAListingSaysThatResultsAreBeingWritten(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		f.alter(3, func(s *Service) {
+			s.writeResults = func(job.Place, string, *study.Study, []byte) error { <-t.Context().Done(); return nil }
+		})
+		name := f.approved("pilot", "")
+
+		await.Until(t, "H4 writes", func() bool { return f.wait(3, name, proposal.Finished).Saving })
+		time.Sleep(time.Minute)
+		_, err := NewClient(f.Homes[3]).Results(t.Context(), name, false)
+		if l := f.wait(3, name, proposal.Finished); !l.Saving || !strings.Contains(fmt.Sprint(err), "have not arrived here yet") {
+			t.Errorf("saving is %v, and the results fail with: %v", l.Saving, err)
+		}
+	})
 }

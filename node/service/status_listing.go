@@ -57,7 +57,7 @@ type Listed struct {
 
 	Trains       bool `json:"trains,omitempty"`        // it has a learning curve: see [Service.Training]
 	StoppedAfter int  `json:"stopped_after,omitempty"` // the last round of a stopped training, whose model is in Results
-	Saving       bool `json:"saving,omitempty"`        // the results of a stopped training are being written
+	Saving       bool `json:"saving,omitempty"`        // the results of a study that has ended are being downloaded or written
 
 	Troubled  bool `json:"troubled,omitempty"`  // this hospital cannot take part yet, and Now says why
 	Unwritten bool `json:"unwritten,omitempty"` // it has finished, but its results could not be written here; Now says why
@@ -158,6 +158,9 @@ func (s *Service) list(e *catalogue.Entry) Listed {
 	s.listProgress(e, c, failure, &l)
 	s.listTraining(e, &l)
 	listDeleted(s.hospital.Home, study, &l)
+	if _, isSaving := s.saving.Load(study.ID); isSaving && l.Arriving() {
+		l.Saving = true
+	}
 	s.listSummary(e, &l)
 	if d := s.draftOf(study.ID); d != nil {
 		d.list(&l)

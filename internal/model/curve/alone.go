@@ -11,6 +11,7 @@ import (
 func (r *Report) SetAlone(i int, found Own) {
 	own := &r.Own[i]
 	own.Alone = found.Alone
+	own.Comparison = found.Comparison
 	if own.Alone == nil {
 		r.Remarks = append(r.Remarks, Remark{own.Hospital, "The training on its own patients alone failed. The log says why."})
 	}

@@ -3,6 +3,7 @@ package curve
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // AUC describes the precision of the chosen model's area under the ROC curve, over the test examples of all hospitals. Hospitals cannot
@@ -49,13 +50,16 @@ func (r Report) forTerminal() Report {
 	return r
 }
 
-// Details returns what the Text of some reports leaves to --verbose, a sentence on each line.
+// Details returns what the Text of some reports leaves to --verbose.
 func Details(reports []Report) (text string) {
 	for _, r := range reports {
 		for _, a := range r.AUC {
 			if a.hidesBounds() {
 				text += a.DescribeBounds() + "\n"
 			}
+		}
+		if r.belowAnswer && r.Other != nil {
+			text += r.otherText() + strings.Join(r.describeOther(), "\n") + "\n"
 		}
 		for _, sentence := range r.cutoffRules() {
 			text += sentence + "\n"

@@ -17,7 +17,7 @@ func (r Report) testers(round int) string {
 	}
 
 	all := len(r.Hospitals)
-	tested := all - len(r.absentFromTest(round))
+	tested := all - len(r.AbsentFromTest(round))
 	switch {
 	case round == r.Chosen && r.TestedBy > 0:
 		tested = r.TestedBy
@@ -63,9 +63,9 @@ func (r *Report) NameUnlearned(members []string) {
 	}
 }
 
-// omissions names the hospitals that are missing from the training of the result, or from its test. Readers get these sentences
+// Omissions names the hospitals that are missing from the training of the result, or from its test. Readers get these sentences
 // beside the first figure.
-func (r Report) omissions() (sentences []string) {
+func (r Report) Omissions() (sentences []string) {
 	underserved := r.Underserved()
 	unlearned := slices.DeleteFunc(slices.Clone(r.Unlearned), func(h string) bool { return slices.Contains(underserved, h) })
 	if len(unlearned) > 0 {
@@ -109,7 +109,7 @@ func (r Report) MissedAll(hospital string) bool {
 func (r Report) testOmissions() (sentences []string) {
 	var ofCurve, ofFinal []string
 	if shown, isTested := r.shown(); isTested && (shown.Round != r.Chosen || r.TestedBy != len(r.Hospitals)) {
-		ofCurve = r.absentFromTest(shown.Round)
+		ofCurve = r.AbsentFromTest(shown.Round)
 	}
 	if len(r.Final) > 0 {
 		ofFinal = r.Untested
@@ -129,8 +129,8 @@ func (r Report) testOmissions() (sentences []string) {
 	return sentences
 }
 
-// absentFromTest returns the hospitals that were away when the model of a round was tested.
-func (r Report) absentFromTest(round int) []string {
+// AbsentFromTest returns the hospitals that were away when the model of a round was tested.
+func (r Report) AbsentFromTest(round int) []string {
 	if round == r.Round() {
 		return r.Untested
 	}
@@ -153,7 +153,7 @@ func Annotate(answer string, question int, reports []Report) string {
 
 // omissionsText has the omissions on a line each.
 func (r Report) omissionsText() (text string) {
-	for _, sentence := range r.omissions() {
+	for _, sentence := range r.Omissions() {
 		text += words.Printable(sentence) + "\n"
 	}
 	return text
@@ -167,13 +167,19 @@ func (r Report) coverageCautions() (sentences []string) {
 	if r.Other == nil {
 		return sentences
 	}
+	if r.belowAnswer {
+		return append(sentences, fmt.Sprintf("Another model, of round %d, is stored too: --verbose has its figures.", r.Other.Round))
+	}
+	return append(sentences, r.describeOther()...)
+}
 
+func (r Report) describeOther() []string {
 	origin := "is the best of those that the most hospitals tested"
 	if r.ByFullest {
 		origin = "is the choice of the hospitals that were present"
 	}
-	return append(sentences, fmt.Sprintf("The other model, of round %d, %s. It is stored too.", r.Other.Round, origin),
-		"Joint figures of different hospitals cannot be compared.")
+	return []string{fmt.Sprintf("The other model, of round %d, %s. It is stored too.", r.Other.Round, origin),
+		"Joint figures of different hospitals cannot be compared."}
 }
 
 // otherFigures is figures for the model that is not the result.
@@ -184,4 +190,12 @@ func (r Report) otherFigures() (caption string, rows [][]string) {
 
 	r.Final = nil // measured for the result only
 	return fmt.Sprintf("The other model, of round %d", r.Other.Round), r.figureRows(At(r.Points, r.Other.Round))
+}
+
+func (r Report) otherText() string {
+	var b strings.Builder
+	if caption, rows := r.otherFigures(); rows != nil {
+		writeTable(&b, caption, rows)
+	}
+	return b.String()
 }

@@ -4,11 +4,15 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"sort"
+
+	"gonum.org/v1/gonum/floats"
 )
 
 // A joint AUC also counts pairs of patients from different hospitals. A model that merely recognises a hospital with many ill patients
 // therefore has a good one, and one hospital's swapped labels hardly lower it. So each hospital judges the model on its own patients.
+
+// minOfEachLabel is the number of events, and of non-events, that the normal approximation of an AUC needs.
+const minOfEachLabel = 5
 
 // OwnAUC is a model's AUC on one hospital's test examples. It never leaves that hospital.
 type OwnAUC struct {
@@ -22,33 +26,18 @@ type OwnAUC struct {
 
 // MeasureAUC returns the AUC of scores whose labels are 0 or 1, or nothing if they lack either. patients is 0 if unknown.
 func MeasureAUC(metric string, scores, labels []float64, patients int) []OwnAUC {
-	var with, without []float64
-	for i, score := range scores {
-		if labels[i] == 1 {
-			with = append(with, score)
-		} else {
-			without = append(without, score)
-		}
-	}
-	if with == nil || without == nil || slices.ContainsFunc(scores, math.IsNaN) {
+	if !slices.Contains(labels, 0) || !slices.Contains(labels, 1) || slices.ContainsFunc(scores, math.IsNaN) {
 		return nil
 	}
 
-	slices.Sort(without)
-	concordant := 0.0
-	for _, score := range with {
-		below := sort.SearchFloat64s(without, score)
-		upTo := sort.Search(len(without), func(i int) bool { return without[i] > score })
-		concordant += float64(below+upTo) / 2 // ties count half
-	}
-
-	events := float64(len(with))
-	others := float64(len(without))
+	concordant := concordances(scores, labels, 1)
+	events := float64(len(concordant))
+	others := float64(len(labels)) - events
 	independent := 1.0
 	if patients > 0 {
 		independent = min(float64(patients)/(events+others), 1)
 	}
-	return []OwnAUC{{metric, concordant / (events * others), independent * events, independent * others}}
+	return []OwnAUC{{metric, floats.Sum(concordant) / (events * others), independent * events, independent * others}}
 }
 
 // JudgeOwn adds a remark for each hospital at which the result's AUC is clearly below the joint one, and not clearly above 0.5.
@@ -70,10 +59,9 @@ func (r *Report) JudgeOwn() {
 // fallsShortOf tests one of so many outcomes, among which the level is divided (Bonferroni).
 func (a OwnAUC) fallsShortOf(joint float64, outcomes int) bool {
 	const level = 0.01  // one-sided, of a hospital that is like the others
-	const minCount = 5  // of either label, for the normal approximation
 	const minGap = 0.05 // a large hospital can show a difference that does not matter
 
-	if min(a.Events, a.Others) < minCount {
+	if min(a.Events, a.Others) < minOfEachLabel {
 		return false
 	}
 	z := math.Sqrt2 * math.Erfinv(1-2*level/float64(outcomes))

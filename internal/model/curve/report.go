@@ -121,6 +121,8 @@ type Own struct {
 
 	// Alone holds the metrics, on the same test examples, of a model that has learned from this hospital's patients only.
 	Alone map[string]float64 `json:"alone,omitempty"`
+	// Comparison is set for a finished network of a binary outcome.
+	Comparison *Comparison `json:"comparison,omitempty"`
 }
 
 // MarshalJSON adds the report's Underserved and its Text, so that clients show it in the same words.

@@ -22,6 +22,9 @@ func (r Report) Text() string {
 	b.WriteString(strings.Join(r.summary(), " ") + "\n")
 	if !r.belowAnswer {
 		b.WriteString(r.omissionsText())
+		for _, sentence := range r.Benefit() {
+			b.WriteString(sentence + "\n")
+		}
 	}
 
 	if caption, rows := r.figures(); rows != nil {
@@ -36,8 +39,8 @@ func (r Report) Text() string {
 	if t := r.cutoffTable(); t != nil {
 		writeTable(&b, t.Caption, slices.Insert(t.Rows, 0, append([]string{""}, t.Head...)))
 	}
-	if caption, rows := r.otherFigures(); rows != nil {
-		writeTable(&b, caption, rows)
+	if !r.belowAnswer {
+		b.WriteString(r.otherText())
 	}
 
 	if remarks := slices.Concat(r.cautions(), r.attendance()); remarks != nil {
@@ -47,11 +50,13 @@ func (r Report) Text() string {
 }
 
 // BelowAnswer returns the report of an nnet for printing below the text of its answer. Its Text leaves out what that answer says: how the
-// round was chosen, who is missing, the AUC with its limits, and the flaws.
+// round was chosen, who is missing, the AUC with its limits, the Benefit, and the flaws. The other model's table moves to the Details.
 func (r Report) BelowAnswer(answer string) Report {
 	r.belowAnswer = true
-	r.Warnings = slices.Concat(r.omissions(), r.Warnings) // the answer of an earlier release's node lacks them
-	r.Final = nil
+	r.Warnings = slices.Concat(r.Omissions(), r.Warnings) // the answer of an earlier release's node lacks them
+	if r.comparison() == nil {                            // which needs the joint AUC beside its own
+		r.Final = nil
+	}
 	r.AUC = nil
 	r.Warnings = slices.DeleteFunc(r.Warnings, func(warning string) bool { return strings.Contains(answer, warning) })
 	return r
@@ -192,6 +197,11 @@ func (r Report) figureRows(joint Point) (rows [][]string) {
 	}
 
 	rows = [][]string{head}
+	auc := r.aucRow(joint.Round)
+	if auc != nil {
+		rows = append(rows, auc)
+		r.Final = nil // a network has no other
+	}
 	for _, name := range r.Metrics {
 		row := []string{name}
 		for _, p := range columns {

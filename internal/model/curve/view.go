@@ -93,7 +93,7 @@ func render(t *template.Template, study string, preface template.HTML, reports [
 func (r Report) view(titled bool) view {
 	v := view{
 		Summary:    strings.Join(r.summary(), " "),
-		Omissions:  r.omissions(),
+		Omissions:  r.Omissions(),
 		Charts:     r.charts(),
 		Scheme:     r.Scheme,
 		Pooled:     len(r.Pooled) > 1,

@@ -120,3 +120,12 @@ func (c Call) NamesInOptions() (names []string) {
 	slices.Sort(names)
 	return names
 }
+
+// IsGenerated reports whether the call has the form that --outcome writes for a study by sums. Such a call takes all patients, and all
+// variables but the subtracted ones, so a sentence can stand for it.
+func (c Call) IsGenerated() bool {
+	_, rest := c.Subtracted()
+	isExact := c.Has("decay") && c.Option("missing") == "typical" && c.IsTrue("simplify") && c.Has("split")
+	isPrivate := c.IsTrue("adaptive") && c.Has("revision")
+	return (isExact || isPrivate) && rest.Text == "." && !c.Has("subset") && !c.IsWrapped()
+}

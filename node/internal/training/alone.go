@@ -8,6 +8,7 @@ import (
 	"consilium/internal/base/panics"
 	"consilium/internal/base/progress"
 	"consilium/internal/model/curve"
+	"consilium/node/internal/attendance"
 	"consilium/node/internal/outage"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -54,4 +55,21 @@ func (s Source) TrainAlone(ctx context.Context, state []byte, start func(context
 // RecordAlone adds the outcome of TrainAlone to all later reports.
 func (s Source) RecordAlone(found *curve.Own) error {
 	return appendEntry(s.dir(), entry{Hospital: s.Roster.Name(s.Self), Copy: found})
+}
+
+// AddComparison is [Tracker.NoteComparison] for a study that has finished with this state. It writes the curves in a folder again.
+func (s Source) AddComparison(folder string, state []byte, question int, found curve.Own) error {
+	if err := appendEntry(s.dir(), entry{Hospital: s.Roster.Name(s.Self), Question: question, Copy: &found}); err != nil {
+		return err
+	}
+
+	missing, err := attendance.Read(s.Home, s.Study)
+	if err != nil {
+		return err
+	}
+	reports, err := s.Reports(Snapshot{State: state, Attendance: missing, Finished: true})
+	if err != nil {
+		return err
+	}
+	return curve.Write(folder, s.Study.Called(), reports)
 }

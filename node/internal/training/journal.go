@@ -22,7 +22,8 @@ type entry struct {
 
 	Point  *curve.Point       `json:"point,omitempty"`  // of the joint model on the hospital's own test examples
 	Alone  map[string]float64 `json:"alone,omitempty"`  // of a model that learned at the hospital alone
-	Copy   *curve.Own         `json:"copy,omitempty"`   // likewise, of a program: see [Source.TrainAlone]
+	Copy   *curve.Own         `json:"copy,omitempty"`   // likewise, once the training has finished
+	Due    bool               `json:"due,omitempty"`    // a finished classifier is to get a Copy
 	Reason string             `json:"reason,omitempty"` // why the hospital was missing from Round
 	Round  int                `json:"round,omitempty"`  // of the training; release 0.3.0 guessed its reasons, and noted none
 }
@@ -32,7 +33,8 @@ type journal struct {
 	own    map[int]curve.Own  // by question
 	causes []curve.Cause      // in the order in which they began
 	alone  map[string]float64 // of the first network that has these metrics
-	copy   *curve.Own         // nil until a program has been trained alone, or has failed to
+	copy   *entry             // nil until a program or a network has been trained alone, or has failed to
+	isDue  bool               // see entry.Due
 }
 
 // readJournal skips lines that a crash has torn.
@@ -56,7 +58,9 @@ func (j *journal) add(e entry) bool {
 	case e.Alone != nil:
 		j.alone = e.Alone
 	case e.Copy != nil:
-		j.copy = e.Copy
+		j.copy = &e
+	case e.Due && !j.isDue:
+		j.isDue = true
 	case e.Point != nil:
 		return j.addPoint(e)
 	default:
@@ -102,28 +106,37 @@ func (j *journal) addCause(e entry) bool {
 
 // clone returns a journal that later entries do not change.
 func (j *journal) clone() *journal {
-	return &journal{maps.Clone(j.own), slices.Clone(j.causes), j.alone, j.copy}
+	return &journal{maps.Clone(j.own), slices.Clone(j.causes), j.alone, j.copy, j.isDue}
 }
 
 // complete adds to a report what this hospital knows. It is called once for each training, in their order.
 func (j *journal) complete(r *curve.Report) {
 	r.Own = []curve.Own{}
-	if own, known := j.own[r.Question]; known {
+	own, known := j.own[r.Question]
+	hasCopy := j.copy != nil && j.copy.Question == r.Question
+	if !known && hasCopy && r.Question > 0 { // this hospital has missed every round
+		own.Hospital = j.copy.Hospital
+		known = true
+	}
+
+	// The baseline goes to the first classifier, and is then used up.
+	isClassifier := r.Question > 0 && slices.Contains(r.Metrics, "accuracy")
+	if known {
 		own.Points = slices.DeleteFunc(slices.Clone(own.Points), func(p curve.Point) bool { return p.Round > r.Round() })
-		// The baseline goes to the first training that has its metric, and is then used up.
-		for name := range j.alone {
-			if slices.Contains(r.Metrics, name) {
-				own.Alone = j.alone
-				j.alone = nil
-				break
-			}
+		if isClassifier {
+			own.Alone, j.alone = j.alone, nil
 		}
 		r.Own = append(r.Own, own)
-		if j.copy != nil {
-			r.SetAlone(0, *j.copy)
+		if hasCopy {
+			r.SetAlone(0, *j.copy.Copy)
 		}
 	}
+
 	r.AwaitsAlone = r.AwaitsAlone && j.copy == nil && len(r.Own) > 0 // a member without test examples has nothing to compare
+	if isClassifier {
+		r.AwaitsAlone = j.isDue && j.copy == nil && r.End != curve.Running
+		j.isDue = false
+	}
 
 	r.JudgeOwn()
 	r.Explain(j.causes)

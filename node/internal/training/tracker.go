@@ -96,9 +96,15 @@ func (t *Tracker) Live() ([]curve.Report, error) {
 	return nil, nil
 }
 
-// NoteAlone records the accuracy of the study's first classifier when it learns from this hospital's patients only.
-func (t *Tracker) NoteAlone(accuracy float64) {
-	t.note(entry{Alone: map[string]float64{"accuracy": accuracy}})
+// AwaitComparison records that the study's first classifier, if it has one, is to be compared with a baseline once it has finished.
+func (t *Tracker) AwaitComparison() { t.note(entry{Due: true}) }
+
+// NoteAlone records the metrics of that baseline, which has learned from this hospital's patients only.
+func (t *Tracker) NoteAlone(metrics map[string]float64) { t.note(entry{Alone: metrics}) }
+
+// NoteComparison records the result of curve.Compare for a question. Question 0 says that there will be none.
+func (t *Tracker) NoteComparison(question int, found curve.Own) {
+	t.note(entry{Question: question, Copy: &found})
 }
 
 func (t *Tracker) now() Snapshot {

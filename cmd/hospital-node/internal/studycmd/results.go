@@ -19,6 +19,7 @@ import (
 	"consilium/internal/model/curve"
 	"consilium/internal/model/localfit"
 	"consilium/internal/model/outofrange"
+	"consilium/internal/model/verdict"
 	"consilium/internal/node/catalogue"
 	"consilium/internal/node/modeluse"
 	"consilium/model/analysis"
@@ -27,6 +28,8 @@ import (
 	"consilium/node/results"
 	"consilium/node/service"
 )
+
+const baselineWait = 10 * time.Second
 
 // resultsReport has the answers in the form that readers see.
 type resultsReport struct {
@@ -48,7 +51,8 @@ func newStudyResults(a *cli.App) *cobra.Command {
 		Long: "Prints the answers with counts below 5 suppressed; --json adds each answer's model. The same results\n" +
 			"are files in the home's results folder.\n\n" +
 			"For a training it prints the chosen round, the joint and local metrics, and who was absent. It does\n" +
-			"so for a running or stopped training, too, but then exits with an error.",
+			"so for a running or stopped training, too, but then exits with an error. A network of a binary\n" +
+			"outcome is compared with one of this hospital alone. --verbose adds the call that --outcome wrote.",
 		Example: "  hospital-node study results readmission-30d --home bern",
 		Args:    cli.OneArg("the study: its name, or the beginning of its hash"),
 		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
@@ -85,7 +89,7 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 
 	r := &resultsReport{Results: service.Results{Study: study.Name, Hash: study.Hash, Answers: json.RawMessage("[]")}}
 	if study.Trains {
-		if r.Training, err = readTraining(ctx, a, client, study.Hash, 0); err != nil {
+		if r.Training, err = awaitTraining(ctx, a, client, study); err != nil {
 			return nil, err
 		}
 	}
@@ -112,7 +116,7 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 
 	answers := decodeAnswers(found.Answers)
 	trainings := belowAnswers(r.Training, answers)
-	a.Printf("%s%s", withLocalFit(found.Text, answers, r.LocalFit), curve.Texts(trainings))
+	a.Printf("%s%s", r.answersText(answers, a.Verbose), curve.Texts(trainings))
 	PrintDetails(a, trainings)
 	for _, answer := range answers {
 		PrintMethod(a, answer.MethodNote, answer.Glance)
@@ -148,14 +152,36 @@ func (r *resultsReport) readLocal(folder string) (err error) {
 	return err
 }
 
-// withLocalFit returns the text of all answers, with the local findings below the figures of the first network.
-func withLocalFit(text string, answers []printedAnswer, findings []string) string {
-	at := slices.IndexFunc(answers, func(a printedAnswer) bool { return a.Network != nil })
-	if at < 0 {
-		return text
+// answersText returns the text of all answers. What only this hospital knows follows the figures of each network.
+func (r *resultsReport) answersText(answers []printedAnswer, isVerbose bool) string {
+	text := r.Results.Text
+	findings := r.LocalFit // they go to the first network
+	for i, a := range answers {
+		if a.Network == nil {
+			continue
+		}
+
+		var benefit []string
+		if at := slices.IndexFunc(r.Training, func(t curve.Report) bool { return t.Question == i+1 }); at >= 0 {
+			benefit = r.Training[at].Benefit()
+		}
+		own := localfit.Annotate(a.Text, "Only for this hospital: the model may not fit your patients.", findings)
+		text = strings.Replace(text, a.Text, verdict.Lead(own, a.Answer, benefit, isVerbose), 1)
+		findings = nil
 	}
-	first := answers[at].Text
-	return strings.Replace(text, first, localfit.Annotate(first, "Only for this hospital: the model may not fit your patients.", findings), 1)
+	return text
+}
+
+// awaitTraining is readTraining for all rounds. It waits a moment for the baseline of a finished network, which a hospital that has
+// missed the end trains only now.
+func awaitTraining(ctx context.Context, a *cli.App, client *service.Client, l *service.Listed) ([]curve.Report, error) {
+	isDue := func(r curve.Report) bool { return r.AwaitsAlone && r.Question > 0 }
+	for end := time.Now().Add(baselineWait); ; {
+		reports, err := readTraining(ctx, a, client, l.Hash, 0)
+		if l.State != proposal.Finished || !slices.ContainsFunc(reports, isDue) || time.Now().After(end) || !cli.AwaitNextPoll(ctx) {
+			return reports, err
+		}
+	}
 }
 
 // adviseOnModel says how to use the model in a folder of results, if it has one.
@@ -175,10 +201,9 @@ func hasModel(folder string) bool {
 
 // printedAnswer is the part of a results.ForProgram that decides what follows its text.
 type printedAnswer struct {
-	Text, Refused string
-	MethodNote    string    `json:"method_note"`
-	Network       *struct{} // nil unless it is an nnet
-	Glance        map[string]analysis.Number
+	analysis.Answer
+	Text       string
+	MethodNote string `json:"method_note"`
 }
 
 func decodeAnswers(encoded json.RawMessage) (answers []printedAnswer) {

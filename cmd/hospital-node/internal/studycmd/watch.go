@@ -37,7 +37,7 @@ const (
 func watchStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
 	client := service.NewClient(f.Home)
 	enough := f.deadline()
-	w := &watcher{tell: a.Progressf}
+	w := &watcher{tell: a.Progressf, mayLag: true}
 	if a.Live() {
 		w.status = a.Statusf
 	}
@@ -49,6 +49,7 @@ func watchStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report
 			a.Progressf("  ! The node has stopped. Waiting for it to start again.")
 			if shown, err = awaitRestart(ctx, client, name, enough); err == nil {
 				a.Progressf("  + The node is back.")
+				w.mayLag = true
 			}
 		}
 		if err != nil {
@@ -58,9 +59,11 @@ func watchStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report
 		name = shown.Hash // later studies may have the same name
 
 		ended := shown.State.Closed() && !shown.Saving
-		if shown.Arriving() && waits > 0 {
-			waits--
-			ended = false
+		if shown.Arriving() {
+			ended = waits == 0
+			if !ended && !shown.Saving {
+				waits--
+			}
 		}
 		if a.Remote {
 			*shown = shown.Outside()
@@ -78,7 +81,7 @@ func watchStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report
 		w.show(shown, trainings, time.Now())
 		if ended {
 			a.Screen().Clear()
-			err := printEnd(ctx, a, client, shown)
+			err := printEnd(ctx, a, f.Home, shown)
 			printScriptFiles(a, f.Home, shown)
 			return &Report{Listed: *shown}, err
 		}
@@ -118,11 +121,14 @@ func awaitRestart(ctx context.Context, client *service.Client, name string, enou
 	}
 }
 
-// awaitResults waits while the node writes the results of a study that has just ended, and for a moment if they have yet to arrive
-// from other hospitals.
+// awaitResults waits while the node downloads or writes the results of a study that has just ended, and for a moment if that has yet to
+// begin.
 func awaitResults(ctx context.Context, client *service.Client, l *service.Listed) (_ *service.Listed, err error) {
 	const pause, tries = 100 * time.Millisecond, 50
-	for try := 0; err == nil && (l.Saving || l.Arriving() && try < tries); try++ {
+	for try := 0; err == nil && (l.Saving || l.Arriving() && try < tries); {
+		if !l.Saving {
+			try++
+		}
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
@@ -145,10 +151,10 @@ func readTraining(ctx context.Context, a *cli.App, client *service.Client, name 
 }
 
 // printEnd prints how a study has ended, and returns an error unless it has finished.
-func printEnd(ctx context.Context, a *cli.App, client *service.Client, l *service.Listed) error {
+func printEnd(ctx context.Context, a *cli.App, home string, l *service.Listed) error {
 	a.Printf("%s: %s\n", l.Name, l.Now)
 	if l.Trains {
-		reports, err := readTraining(ctx, a, client, l.Hash, 0)
+		reports, err := awaitTraining(ctx, a, service.NewClient(home), l)
 		if err != nil {
 			return err
 		}
@@ -162,9 +168,14 @@ func printEnd(ctx context.Context, a *cli.App, client *service.Client, l *servic
 
 	err := unfinishedError(l)
 	if l.Results != "" && (err == nil || l.StoppedAfter > 0) {
-		a.Printf("The results are in %s.\n", l.Results)
+		a.Printf("The results are in %s.\n", resultsIn(home, l))
 	}
 	return err
+}
+
+// resultsIn returns the folder of a study's results as this command reaches it. The node's own path may begin in another working folder.
+func resultsIn(home string, l *service.Listed) string {
+	return results.Folder(home, filepath.Base(l.Results))
 }
 
 // printScriptFiles says on standard error where a script's last run leaves its files. That run begins only when the study has finished.
@@ -172,7 +183,7 @@ func printScriptFiles(a *cli.App, home string, l *service.Listed) {
 	if a.Remote || l.Results == "" {
 		return
 	}
-	if text := modeluse.ScriptFiles(home, results.Folder(home, filepath.Base(l.Results))); text != "" {
+	if text := modeluse.ScriptFiles(home, resultsIn(home, l)); text != "" {
 		a.Progressf("%s", strings.TrimSuffix(text, "\n"))
 	}
 }
@@ -203,6 +214,7 @@ type watcher struct {
 	following bool // a training, from its round next on
 	next      int
 	pace      []roundMark // the latest rounds of the training that were seen to end
+	mayLag    bool        // the node has seen no sum since its start, and may be about to skip the rounds that it has missed
 }
 
 // roundMark is a number of finished rounds, and when it was first seen.
@@ -218,6 +230,10 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 		w.pace = nil // the pause says nothing about the time left
 	}
 	w.paused = l.Paused != nil
+	if w.mayLag {
+		w.pace = nil
+		w.mayLag = l.Included == nil
+	}
 
 	if len(trainings) > 0 {
 		w.showRounds(slices.MaxFunc(trainings, func(a, b curve.Report) int { return a.Round() - b.Round() }), l.State.Closed(), now)
@@ -312,6 +328,10 @@ func awaitsOffline(l *service.Listed, awaited []string) bool {
 
 // showRounds prints a line for each new round. A round's model is evaluated in the next round, and its line waits for that.
 func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
+	if len(r.Points) == 0 && w.following { // no round has ended since the last line, and Round would be 0
+		return
+	}
+
 	last := r.Round()
 	if n := len(w.pace); n == 0 || w.pace[n-1].rounds < last {
 		const remembered = 20
@@ -399,13 +419,7 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) str
 		}
 	}
 
-	who := "all " + words.Number(len(r.Hospitals))
-	if missing := r.Missing(p.Round); p.Round == 0 {
-		who = "at the start"
-	} else if missing != nil {
-		who = "without " + words.And(words.Names(missing))
-	}
-
+	who := describeAttendance(r, p)
 	if w.status != nil { // a narrow terminal cuts the end of this line, so the hospitals come first
 		columns := slices.Concat([]string{fmt.Sprintf("round %d of %d", p.Round, r.Rounds), who, left}, metrics, []string{took})
 		return strings.Join(slices.DeleteFunc(columns, func(text string) bool { return text == "" }), "   ")
@@ -417,6 +431,23 @@ func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) str
 	}
 	head := fmt.Sprintf("round %*d of %d  %7s  %*s", len(fmt.Sprint(r.Rounds)), p.Round, r.Rounds, took, width, left)
 	return strings.Join(slices.Concat([]string{head}, metrics, []string{who}), "   ")
+}
+
+// describeAttendance says whom a round lacks. Its model is tested in the next round, which may lack others.
+func describeAttendance(r curve.Report, p curve.Point) string {
+	var parts []string
+	missing := r.Missing(p.Round)
+	if p.Round == 0 {
+		parts = append(parts, "at the start")
+	} else if missing != nil {
+		parts = append(parts, "without "+words.And(words.Names(missing)))
+	}
+
+	untested := r.AbsentFromTest(p.Round)
+	if len(p.Metrics) > 0 && slices.ContainsFunc(untested, func(name string) bool { return !slices.Contains(missing, name) }) {
+		parts = append(parts, "tested without "+words.And(words.Names(untested)))
+	}
+	return cmp.Or(strings.Join(parts, ", "), "all "+words.Number(len(r.Hospitals)))
 }
 
 // durationOf returns how long a round took. Rounds that ended between the same two looks share that time.

@@ -7,8 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/words"
 	"consilium/internal/model/curve"
 	"consilium/internal/node/health"
+	"consilium/internal/test/require"
 	"consilium/node/proposal"
 	"consilium/node/service"
 )
@@ -41,7 +44,7 @@ func TestWatchPrintsALineForEachRound(t *testing.T) {
 
 	want := `net: The training begins.
 round  0 of 24                         loss 1.000 (here 0.250)   at the start
-round  1 of 24             22 s left   loss 0.500 (here 0.250)   all four
+round  1 of 24             22 s left   loss 0.500 (here 0.250)   tested without Chur
 round  2 of 24    1.0 s    42 s left   loss 0.333 (here 0.250)   without Chur
 net: Waiting for Chur.
 `
@@ -160,5 +163,50 @@ func TestWatchNamesStragglers(t *testing.T) {
 	}
 	if !slices.Equal(lines, want) {
 		t.Errorf("got %q, want %q", lines, want)
+	}
+}
+
+// Each round takes a second. The node returns no point while no round has ended since the last line.
+func TestWatchJudgesTheTimeLeftAfterAPauseOrARestart(t *testing.T) {
+	for name, skipped := range map[string]int{"pause": 0, "restart": 30} {
+		var line string
+		w := &watcher{tell: func(format string, args ...any) { line = fmt.Sprintf(format, args...) }}
+		r := curve.Report{Curve: curve.Curve{Rounds: 100, Points: []curve.Point{{}}}, Hospitals: []string{"aachen", "bern", "chur"}}
+		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Activity: &health.Activity{Code: health.InRound}}
+		second := int64(0)
+		look := func(rounds int) {
+			for range rounds {
+				r.Points = append(r.Points, curve.Point{Round: r.Round() + 1})
+			}
+			second++
+			w.show(l, []curve.Report{r.Since(w.next)}, time.Unix(second, 0))
+		}
+
+		look(26)
+		if skipped == 0 {
+			l.Paused = &health.Pause{}
+			look(0)
+			l.Paused = nil
+		}
+		w.mayLag = skipped > 0
+		look(min(skipped, 1))
+		look(skipped)
+		l.Included = r.Hospitals
+		for range 3 {
+			look(1)
+		}
+
+		if want := words.TimeLeft(time.Duration(100-r.Round()) * time.Second); !strings.Contains(line, want) || !strings.HasSuffix(line, "all three") {
+			t.Errorf("after a %s: got %q, want %q", name, line, want)
+		}
+	}
+}
+
+func TestWatchNamesTheResultsByTheReadersHome(t *testing.T) {
+	var printed strings.Builder
+	l := &service.Listed{Name: "ages", State: proposal.Finished, Results: "ash/results/ages-2"}
+	require.NoError(t, printEnd(t.Context(), &cli.App{Stdout: &printed}, "/srv/ash", l))
+	if want := "The results are in /srv/ash/results/ages-2."; !strings.Contains(printed.String(), want) {
+		t.Errorf("got %q, want %q", &printed, want)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"consilium/internal/model/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/table"
 )
@@ -36,10 +37,22 @@ func (n Network) trainBaseline(ctx context.Context, usable ...*table.Table) engi
 	return state
 }
 
-// AccuracyAlone trains on one hospital's patients, and returns the accuracy of the chosen network on its test patients.
-func (n Network) AccuracyAlone(ctx context.Context, usable *table.Table) (share float64, ok bool) {
+// ScoreAlone trains on one hospital's patients, and returns ScoreChosen of that network.
+func (n Network) ScoreAlone(ctx context.Context, usable *table.Table) curve.Scored {
 	if n.Adaptive != nil { // it has no test patients
-		return 0, false
+		return curve.Scored{}
 	}
-	return n.Baseline().Accuracy(n.trainBaseline(ctx, usable), usable)
+	return n.Baseline().ScoreChosen(n.trainBaseline(ctx, usable), usable)
+}
+
+// ScoreChosen evaluates the chosen weights on one hospital's test patients. It returns the zero value without either.
+func (n Network) ScoreChosen(state engine.State, usable *table.Table) curve.Scored {
+	point, _ := n.EvaluateHere(n.AtChosen(state), usable)
+	scored := curve.Scored{Point: point}
+	if point.Tested > 0 && n.Classifies() && n.classes() == nil {
+		test := n.testSet(usable)
+		scored.Scores, scored.Labels = n.predict(state, test)
+		scored.IsDependent = test.CountPatients(nil) < test.Rows
+	}
+	return scored
 }

@@ -1,0 +1,143 @@
+package curve
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"sort"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat"
+
+	"consilium/internal/base/words"
+)
+
+// This file compares the joint model with one that a hospital has trained alone, on that hospital's test patients.
+
+// Scored is a classifier's evaluation on one hospital's test examples. It has patients' values, and is never stored.
+type Scored struct {
+	Question int // its number in the study, from 1
+	Point
+	Scores, Labels []float64 // by example; nil unless the outcome is binary
+	IsDependent    bool      // some patient has several examples
+}
+
+// Comparison describes the result beside [Own.Alone], for a binary outcome. It never leaves the hospital.
+type Comparison struct {
+	// AUC is the result's, and Difference is that minus the AUC of the hospital's own model. With fewer than minOfEachLabel events or
+	// non-events these fields are zero, and Own.Alone has no AUC.
+	AUC        float64    `json:"auc,omitzero"`
+	Difference float64    `json:"difference,omitzero"`
+	Interval   [2]float64 `json:"conf.int,omitzero"`   // 95 %, of Difference; zero if Dependent is set
+	Dependent  bool       `json:"dependent,omitempty"` // some patient has several test examples
+}
+
+// Compare returns the figures of both models, for [Report.SetAlone].
+func Compare(joint, alone Scored) Own {
+	own := Own{Points: []Point{joint.Point}, Alone: maps.Clone(alone.Metrics)}
+	if len(joint.Labels) == 0 || !slices.Equal(joint.Labels, alone.Labels) {
+		return own
+	}
+
+	own.Comparison = &Comparison{}
+	if len(joint.AUC) == 0 || len(alone.AUC) == 0 || min(joint.AUC[0].Events, joint.AUC[0].Others) < minOfEachLabel {
+		return own
+	}
+
+	c := own.Comparison
+	own.Alone["auc"] = alone.AUC[0].Estimate
+	c.AUC = joint.AUC[0].Estimate
+	c.Difference = c.AUC - own.Alone["auc"]
+	if c.Dependent = joint.IsDependent; !c.Dependent {
+		margin := math.Sqrt2 * math.Erfinv(0.95) * math.Sqrt(delongVariance(joint.Scores, alone.Scores, joint.Labels))
+		c.Interval = [2]float64{c.Difference - margin, c.Difference + margin}
+	}
+	return own
+}
+
+// delongVariance estimates the variance of the difference between the AUCs of two scores of the same examples (DeLong, DeLong and
+// Clarke-Pearson, Biometrics 1988). For each label, it adds the squared standard error of the mean difference in placements.
+func delongVariance(a, b, labels []float64) (variance float64) {
+	for _, label := range []float64{0, 1} {
+		differences := concordances(a, labels, label)
+		floats.Sub(differences, concordances(b, labels, label))
+		floats.Scale(1/float64(len(labels)-len(differences)), differences)
+		variance += stat.Variance(differences, nil) / float64(len(differences))
+	}
+	return max(variance, 0)
+}
+
+// concordances counts, for each example with a label, the examples with the other label that score lower. Ties count half.
+func concordances(scores, labels []float64, label float64) (counts []float64) {
+	var others []float64
+	for i, score := range scores {
+		if labels[i] == label {
+			counts = append(counts, score)
+		} else {
+			others = append(others, score)
+		}
+	}
+
+	slices.Sort(others)
+	for i, score := range counts {
+		below := sort.SearchFloat64s(others, score)
+		upTo := sort.Search(len(others), func(j int) bool { return others[j] > score })
+		counts[i] = float64(below+upTo) / 2
+	}
+	return counts
+}
+
+// comparison returns that of this hospital, or nil.
+func (r Report) comparison() *Comparison {
+	if len(r.Own) != 1 {
+		return nil
+	}
+	return r.Own[0].Comparison
+}
+
+// Benefit says whether joining has helped this hospital. It returns nil without a Comparison.
+func (r Report) Benefit() []string {
+	c := r.comparison()
+	if c == nil {
+		return nil
+	}
+
+	own := r.Own[0]
+	name := words.Name(own.Hospital)
+	const both = "At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s."
+	if _, hasAUC := own.Alone["auc"]; !hasAUC {
+		return []string{
+			fmt.Sprintf(both, name, "a loss", Format(At(own.Points, r.Chosen).Metrics, "loss"), Format(own.Alone, "loss")),
+			"Lower is better. There is no AUC, since under five test patients here have the event, or lack it.",
+		}
+	}
+
+	figures := fmt.Sprintf(both, name, "an AUC", formatValue(c.AUC), Format(own.Alone, "auc"))
+	low, high := c.Interval[0], c.Interval[1]
+	const interval = "%.3f (95 %% interval %.3f to %.3f)."
+	const leastShown = 0.0005 // a smaller limit is printed as 0
+	switch {
+	case c.Dependent:
+		return []string{figures, fmt.Sprintf("The difference of %+.3f has no interval, because some patients have several rows.", c.Difference)}
+	case low >= leastShown:
+		return []string{figures, fmt.Sprintf("So joining has helped %s: a gain of "+interval, name, c.Difference, low, high)}
+	case high <= -leastShown:
+		return []string{figures, fmt.Sprintf("So %s's own model is better here, by "+interval, name, -c.Difference, -high, -low)}
+	}
+	return []string{figures, fmt.Sprintf("%s's patients show no difference beyond chance: the gain is "+interval, name, c.Difference, low, high)}
+}
+
+// aucRow returns the row of a table of figures that has the AUCs of a comparison, or nil.
+func (r Report) aucRow(round int) []string {
+	c := r.comparison()
+	if c == nil || round != r.Chosen {
+		return nil
+	}
+
+	here := none
+	if _, hasAUC := r.Own[0].Alone["auc"]; hasAUC {
+		here = formatValue(c.AUC)
+	}
+	return []string{"AUC", Format(r.Final, "auc"), here, Format(r.Own[0].Alone, "auc")}
+}

@@ -1,0 +1,93 @@
+package curve
+
+import (
+	"encoding/json"
+	"math"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+// scoredBy evaluates a score with many ties on so many examples, of which a fifth has the event.
+func scoredBy(examples int, score func(i, label int) int) Scored {
+	s := Scored{Point: Point{Round: 3, Tested: examples, Metrics: map[string]float64{"loss": 0.25}}}
+	for i := 1; i <= examples; i++ {
+		label := 0
+		if i*7%10 < 2 {
+			label = 1
+		}
+		s.Scores = append(s.Scores, float64(score(i, label)))
+		s.Labels = append(s.Labels, float64(label))
+	}
+	s.AUC = MeasureAUC("auc", s.Scores, s.Labels, 0)
+	return s
+}
+
+func strong(i, label int) int { return i*37%23 + 8*label }
+func fair(i, label int) int   { return i*11%13 + strong(i, label)/4 + label }
+func chance(i, _ int) int     { return i % 2 }
+
+func comparedReport(joint, alone Scored) Report {
+	r := Report{Question: 1, End: Finished, Chosen: 3, Own: []Own{{Hospital: "chur"}}, Final: map[string]float64{"auc": 0.9}}
+	r.Metrics = []string{"loss"}
+	r.Points = []Point{joint.Point}
+	r.SetAlone(0, Compare(joint, alone))
+	return r
+}
+
+// The reference is pROC 1.18.0: roc.test(a, b, paired = TRUE, method = "delong"), of roc(y, x, direction = "<").
+func TestAComparisonEqualsThatOfPROC(t *testing.T) {
+	own := Compare(scoredBy(120, strong), scoredBy(120, fair))
+
+	c := own.Comparison
+	for i, got := range []float64{c.AUC, own.Alone["auc"], c.Interval[0], c.Interval[1]} {
+		if want := []float64{0.7864583333333, 0.7339409722222, -0.0773641786004, 0.1823989008227}[i]; !(math.Abs(got-want) <= 1e-11) {
+			t.Errorf("figure %d is %v, want %v", i, got, want)
+		}
+	}
+}
+
+func TestTheBenefitIsSaidPlainly(t *testing.T) {
+	repeated := scoredBy(120, strong)
+	repeated.IsDependent = true
+
+	for want, models := range map[string][2]Scored{
+		"joining has helped Chur: a gain of 0.2":                                          {scoredBy(120, strong), scoredBy(120, chance)},
+		"Chur's own model is better here, by 0.2":                                         {scoredBy(120, chance), scoredBy(120, strong)},
+		"no difference beyond chance: the gain is 0.053 (95 % interval -0.077 to 0.182).": {scoredBy(120, strong), scoredBy(120, fair)},
+		"no difference beyond chance: the gain is 0.000":                                  {scoredBy(120, fair), scoredBy(120, fair)},
+		"+0.053 has no interval":                                                          {repeated, scoredBy(120, fair)},
+		"has a loss of 0.250":                                                             {scoredBy(22, strong), scoredBy(22, fair)}, // four events
+		"has an AUC of":                                                                   {scoredBy(23, strong), scoredBy(23, fair)},
+	} {
+		// Results are printed from their file.
+		var r Report
+		text, err := json.Marshal(comparedReport(models[0], models[1]))
+		require.NoError(t, err)
+		require.NoError(t, json.Unmarshal(text, &r))
+
+		got := strings.Join(r.Benefit(), " ")
+		hasInterval := !models[0].IsDependent && models[0].Tested > 22
+		if !strings.Contains(got, want) || strings.Contains(got, "95 %") != hasInterval || !strings.Contains(r.Text(), want) {
+			t.Errorf("want %q, and an interval: %v, in %q", want, hasInterval, got)
+		}
+		if joint, _ := json.Marshal(r.Joint()); strings.Contains(string(joint), "comparison") || strings.Contains(string(joint), "Chur") {
+			t.Errorf("the joint report has this hospital's figures: %s", joint)
+		}
+	}
+}
+
+func TestTheOtherModelOfAnAnswerNeedsVerbose(t *testing.T) {
+	r := comparedReport(scoredBy(120, strong), scoredBy(120, fair))
+	r.Other = &Other{Round: 2}
+	r = r.BelowAnswer("")
+
+	const caption = "\nThe other model, of round 2\n"
+	if text := r.Text(); strings.Contains(text, caption) || !strings.Contains(text, "Another model, of round 2, is stored too") {
+		t.Errorf("want one model, and a line on the other:\n%s", text)
+	}
+	if details := Details([]Report{r}); !strings.Contains(details, caption) {
+		t.Errorf("want the other model's table in:\n%s", details)
+	}
+}

@@ -1,0 +1,68 @@
+package service
+
+import (
+	"context"
+	"errors"
+
+	"consilium/internal/base/panics"
+	"consilium/internal/model/curve"
+	"consilium/internal/node/studyfiles"
+	"consilium/model/analysis"
+	"consilium/node/job"
+	"consilium/node/proposal"
+	"consilium/node/rounds"
+)
+
+// A network's results compare it with a baseline that has learned from this hospital's patients alone. That trains beside the rounds, and
+// is usually ready at their end. If it is not, or the hospital has missed the end, aloneQueue makes up for it. Nothing of it is sent.
+
+// compareAtEnd notes the comparison with a study's final state, if the baseline is ready.
+func (r *runningStudy) compareAtEnd(state []byte) {
+	r.accuracy.mu.Lock()
+	compare := r.accuracy.compare
+	r.accuracy.mu.Unlock()
+
+	if tracker := r.tracker.Load(); compare != nil && tracker != nil {
+		_ = panics.Catch(func() error { tracker.NoteComparison(compare(state)); return nil }) // it stays due
+	}
+}
+
+// comparer compares a baseline with the network in a final state. It returns the number of their question, and no figures on failure.
+type comparer func(state []byte) (question int, found curve.Own)
+
+// trainBaseline trains the first classifier of some questions alone. metrics is nil if there is none, or its training fails.
+func trainBaseline(ctx context.Context, q rounds.Questions) (metrics map[string]float64, compare comparer) {
+	alone, isTrained := q.Ask.ScoreAlone(ctx, q.Rows)
+	if !isTrained {
+		return nil, func([]byte) (int, curve.Own) { return 0, curve.Own{} }
+	}
+
+	return alone.Metrics, func(state []byte) (int, curve.Own) {
+		var known analysis.Known
+		if known.UnmarshalBinary(state) != nil {
+			return 0, curve.Own{}
+		}
+		return alone.Question, curve.Compare(q.Ask.ScoreChosen(known, q.Rows), alone)
+	}
+}
+
+// compareLater trains the baseline of a finished study, and adds the comparison to its results. A failure is final.
+func (s *Service) compareLater(ctx context.Context, place job.Place, p *proposal.Study, state []byte) error {
+	var question int
+	var found curve.Own
+	j, failure := job.New(ctx, place, p.Spec, "")
+	if failure == nil {
+		_, compare := trainBaseline(ctx, j.Work.(rounds.Questions))
+		question, found = compare(state)
+	} else { // the error may describe the table
+		failure = errors.New("the study's snapshot cannot be read")
+	}
+
+	s.folders.Lock()
+	defer s.folders.Unlock()
+	if ctx.Err() != nil || studyfiles.IsDeleted(s.hospital.StudyDir(p.Hash)) {
+		return nil
+	}
+	source := sourceOf(s.hospital, p, place.Roster)
+	return errors.Join(failure, source.AddComparison(resultsOf(place.Home, p), state, question, found))
+}
