@@ -94,7 +94,7 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	r.expect(r.printed["study watch"], `The results are in bern/results/readmission`)
 	r.expect(r.printed["predict"], `500 of 500 patients have a prediction: probability p of readmitted = yes`)
 	r.expect(r.printed["keys make"], `epoch 2 with a Paillier key of 512 bits that nobody holds`)
-	r.expect(r.printed["study results"], `(?i)accuracy`)
+	r.expect(r.printed["study results"], `(?s)A neural network predicts readmitted = yes with an AUC of .*Chur's patients alone has .*accuracy`)
 	r.expect(r.path("scored.csv"), `prediction,replaced\n.*,0\.\d+,no\n`)
 	for _, home := range []string{"aachen", "chur", "dresden"} {
 		results := filepath.Join("results", "readmission", "results.json")
@@ -106,6 +106,13 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	status := typeCommand(t, exitOK, "status", "--home", r.path("bern"))
 	if !regexp.MustCompile(`(?m)^connected to aachen(.|\n)*^  aachen +direct +20\d\d-.* \d+\.\d+\.\d+ `).MatchString(status) {
 		t.Errorf("status has no table of members:\n%s", status)
+	}
+}
+
+// checkApproval checks that an approver decides from one screen, even with the warning of a test key.
+func (r *reader) checkApproval(text string) {
+	if n := len(strings.Fields(text)); n > 220 || !regexp.MustCompile(`(?s)Protection .*encrypted.* 1\. .* 2\. .* 3\. `).MatchString(text) {
+		r.t.Errorf("want the protection and three risks in at most 220 words, got %d:\n%s", n, text)
 	}
 }
 
@@ -148,6 +155,9 @@ func (r *reader) follow(line string) (home string) {
 		}
 	case "study show", "study approve":
 		await.Until(r.t, home+" has the study", func() bool { return r.study(home).State == proposal.Asked })
+		if r.printed["study watch"] == "" && home == "chur" {
+			r.checkApproval(typeCommand(r.t, exitOK, "study", "show", "readmission", "--home", r.path(home)))
+		}
 	}
 
 	r.run(kind, home, line)

@@ -179,8 +179,10 @@ func TestTheDetailsOfRisksAreBehindAFold(t *testing.T) {
 	h := newHouse(t, Settings{})
 	page := h.read("/studies/"+h.study, h.signIn(h.invite("Anna Weber", false)))
 
-	lines, details, _ := strings.Cut(page, "<summary>Details and remedies")
-	same(t, strings.Contains(lines, "<li>Other members may reconstruct"), true)
+	lines, details, _ := strings.Cut(page, "<summary>More on each risk")
+	same(t, strings.Contains(lines, "<dt>Protection<dd>H2&#39;s numbers leave it only "), true)
+	same(t, strings.Contains(lines, "<ol><li>From the totals, any member may reconstruct"), true)
+	same(t, strings.Contains(lines, "<br>H1 can make the study wait for all"), true)
 	same(t, strings.Contains(lines, "The remedies are"), false)
 	same(t, strings.Contains(details, "The remedies are"), true)
 }

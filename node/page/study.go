@@ -28,9 +28,9 @@ type studyView struct {
 	Purpose, LegalBasis string
 	Text                string // SHA-256 of the approval text, which the record keeps with the decision
 	Contact             contact
-	Brief               study.Brief
-	Risks               []string
-	HasRiskDetails      bool
+	Brief, Synopsis     study.Brief
+	Protection          []string
+	Risks               [][]string // each with its remedies
 	Items               string
 	Patients            string
 	Provenance          catalogue.Provenance
@@ -118,12 +118,8 @@ func (p *Server) view(f *service.Shown) studyView {
 		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Spec.Brief(f.Provenance.Entry.Members()),
 		Weigh: p.weigh(f), State: f.Now, Misfits: f.Reasons, Provenance: f.Provenance,
 	}
-	v.Risks, v.HasRiskDetails = v.Brief.Risks()
+	v.addSynopsis(f)
 
-	if n := len(v.Brief.Items); n > 0 {
-		v.Items = fmt.Sprintf("%s for each patient: %s.", words.Capital(words.Number(n)+" "+words.Plural(n, "item")),
-			words.And(v.Brief.Items))
-	}
 	if f.All > 0 {
 		v.Patients = p.patients(f)
 	}
@@ -166,6 +162,31 @@ func (p *Server) view(f *service.Shown) studyView {
 		v.Results = "/studies/" + f.Hash + "/results"
 	}
 	return v
+}
+
+// addSynopsis fills in what the page shows of a study's brief before any disclosure is opened.
+func (v *studyView) addSynopsis(f *service.Shown) {
+	v.Synopsis = f.Spec.Synopsis(f.Provenance.Entry.Members(), v.By)
+	v.Protection = strings.Split(v.Synopsis.Leaves, "\n")
+	for _, risk := range v.Synopsis.Possible {
+		v.Risks = append(v.Risks, strings.Split(risk, "\n"))
+	}
+
+	// Cautions and warnings stand with the other points to weigh. What each sum holds is for a statistician, behind a disclosure.
+	v.Synopsis.Exact = slices.DeleteFunc(v.Synopsis.Exact, func(fact study.Fact) bool {
+		isPoint := fact.Name == "Caution" || fact.Name == "Warning"
+		if isPoint {
+			v.Weigh = append(v.Weigh, strings.Join(fact.Lines, " "))
+		}
+		return isPoint || fact.Name == "Shown to all"
+	})
+
+	switch n := len(v.Synopsis.Items); {
+	case n > 0 && n == len(v.Brief.Items):
+		v.Items = fmt.Sprintf("It uses %s %s for each patient: %s.", words.Number(n), words.Plural(n, "item"), words.And(v.Brief.Items))
+	case n > 0:
+		v.Items = fmt.Sprintf("It also uses %s.", words.And(v.Synopsis.Items))
+	}
 }
 
 // patients writes "310 of 311. Length of stay is missing for 1."

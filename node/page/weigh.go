@@ -12,7 +12,6 @@ import (
 	"consilium/model/plain"
 	"consilium/node/memory"
 	"consilium/node/service"
-	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -58,10 +57,6 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 	if f.Spec.SharesRecords() && !f.Spec.Helps(p.hospital.Name(p.hospital.Self)) {
 		points = append(points, fmt.Sprintf("Your patients' records leave %s, split into secret shares. One hospital alone cannot "+
 			"read them. You can ask %s for a study that needs only totals.", p.ownName(), by))
-	}
-	if f.Spec.Kind() == study.Program {
-		points = append(points, "All hospitals receive the model. A malicious program could hide patients' data in it. Have somebody "+
-			"read the program, or know its author.")
 	}
 	return points
 }

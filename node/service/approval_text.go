@@ -121,11 +121,6 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	}
 
 	brief := p.Spec.Brief(e.Members())
-	risks, isShortened := brief.Risks()
-	if isShortened {
-		risks = append(risks, fmt.Sprintf("Details and remedies: `hospital-node study show %s --verbose`", p.Name))
-	}
-	shown.Provenance.Risks = strings.Join(risks, "\n")
 
 	// What is particular to this study and this hospital comes before what every study of its kind reveals.
 	lines := []Line{
@@ -151,22 +146,22 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Uses", words.And(brief.Items)},
 		{"Leaves", brief.Leaves},
 		{"Others see", strings.Join(brief.Seen, "\n")},
-		{risksTitle, strings.Join(brief.Possible, "\n")},
+		{"Possible", strings.Join(brief.Possible, "\n")},
 		{"Takes", j.Takes()},
 		{"Definitions", describeDefinitions(j)},
 	}
-
-	for _, fact := range brief.Exact {
-		lines = append(lines, Line{fact.Name, strings.Join(fact.Lines, "\n")})
+	closing := []Line{
+		{"Stronger", s.describeColluders(e)},
+		{"Noise", describeNoise(j)},
+		{"Answers", answersText(shown.Decisions)},
 	}
 
-	for _, line := range append(lines,
-		Line{"Stronger", s.describeColluders(e)},
-		Line{"Noise", describeNoise(j)},
-		Line{"Answers", answersText(shown.Decisions)}) {
-		if line.Text != "" {
-			shown.Lines = append(shown.Lines, line)
-		}
+	isEmpty := func(line Line) bool { return line.Text == "" }
+	shown.Lines = slices.DeleteFunc(slices.Concat(lines, linesOf(brief.Exact), closing), isEmpty)
+
+	synopsis := p.Spec.Synopsis(e.Members(), words.Name(shown.AskedBy))
+	for _, line := range slices.Concat(lines, closing) {
+		shown.short = append(shown.short, slices.DeleteFunc(shown.shorten(line, synopsis), isEmpty)...)
 	}
 }
 
@@ -201,14 +196,7 @@ func describeConsents(all []Consent) string {
 func answersText(decisions []Decision) string {
 	var all []string
 	for _, d := range decisions {
-		answer := "yes"
-		switch {
-		case d.Stage == "" || d.Follows && !d.Begun: // no decision, or its node has declined by itself before the start
-			answer = "-"
-		case d.Stage == proposal.No:
-			answer = "no"
-		}
-		all = append(all, d.Hospital+" "+answer)
+		all = append(all, d.Hospital+" "+d.answer())
 	}
 	return strings.Join(all, ", ")
 }

@@ -51,7 +51,7 @@ func (s *Service) checkPack(ctx context.Context, p *proposal.Proposal, j *job.Jo
 // addWarnings puts warnings at the end of the approval text.
 func (s *Shown) addWarnings(warnings []string) {
 	for _, warning := range warnings {
-		s.Lines = append(s.Lines, Line{"Warning", warning})
+		s.addLine(Line{"Warning", warning})
 	}
 	s.render()
 }

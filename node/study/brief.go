@@ -68,7 +68,7 @@ func (s *Study) Brief(m Members) Brief {
 		b.Possible = append(b.Possible, s.describeNetworkOptions()...)
 	}
 
-	b.Seen = append(b.Seen, "The results may be published. The printed results show counts below 5 as “<5”.")
+	b.Seen = append(b.Seen, "The results may be published. "+smallCountsSeen)
 	for _, hospital := range s.Reveals {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
 	}
@@ -88,7 +88,10 @@ func (s *Study) isHelper(m Members) bool {
 	return len(helpers) < len(s.Helpers)
 }
 
-const noiseSeen = "All of these numbers contain noise (differential privacy). It limits what anybody can learn about one patient."
+const (
+	noiseSeen       = "All of these numbers contain noise (differential privacy). It limits what anybody can learn about one patient."
+	smallCountsSeen = "The printed results show counts below 5 as “<5”."
+)
 
 func (questions) brief(s *Study, m Members) Brief {
 	asked := s.Questions()
@@ -339,6 +342,13 @@ func (s *Study) definitions() (facts []Fact) {
 	return facts
 }
 
+// These parts of a definition keep it in the first screen of an approval.
+const (
+	freeTextMark   = ": free text, which may name people"
+	fileMark       = ": a file ("
+	calculatedMark = " (calculated: "
+)
+
 // definition describes a variable, such as "Age in years, 18 to 110" or "Sex: female, male".
 func definition(v *table.Variable) string {
 	name := v.Name
@@ -347,9 +357,9 @@ func definition(v *table.Variable) string {
 	}
 	switch {
 	case v.Text:
-		name += ": free text, which may name people"
+		name += freeTextMark
 	case v.File != nil:
-		name += ": a file (" + strings.Join(v.File, ", ") + ")"
+		name += fileMark + strings.Join(v.File, ", ") + ")"
 	case len(v.Levels) > 0:
 		name += ": " + strings.Join(v.Levels, ", ")
 	case v.Date:
@@ -364,7 +374,7 @@ func definition(v *table.Variable) string {
 		name += fmt.Sprintf(", %v to %v", v.Range[0], v.Range[1])
 	}
 	if v.Value != nil {
-		name += " (calculated: " + v.Value.String() + ")"
+		name += calculatedMark + v.Value.String() + ")"
 	}
 	return name
 }

@@ -23,9 +23,7 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 	}
 	colluders := max(1, s.Colluders)
 	b.Possible = append(b.Possible, describeNoiseCoalition(colluders, s.exposure(m).smallestCoalition())...)
-	b.Possible = append(b.Possible,
-		"A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that.",
-		"If no column of your table identifies patients, the noise protects each row, and not each person.")
+	b.Possible = append(b.Possible, timingRisk, "If no column of your table identifies patients, the noise protects each row, and not each person.")
 
 	c := s.sampled
 	delta := cmp.Or(s.Privacy.Delta, DefaultDelta)
@@ -48,6 +46,8 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 	lines = append(lines, fmt.Sprintf("That allows for %s whose own noise is left out or subtracted.", words.Count(colluders, "hospital")))
 	b.Exact = append(b.Exact, Fact{"Privacy", lines})
 }
+
+const timingRisk = "A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that."
 
 // uncoveredByNoise says what the guarantee of adaptive = TRUE takes as public.
 var uncoveredByNoise = []string{

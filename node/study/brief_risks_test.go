@@ -1,28 +1,190 @@
 package study
 
 import (
+	"cmp"
+	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"consilium/internal/base/words"
+	"consilium/internal/test/require"
+	"consilium/protocol"
+	"consilium/protocol/scheme"
 )
 
-func TestEachRiskHasOneLineAndTheGravestIsFirst(t *testing.T) {
-	s, thresholds := settled(t, asks("", "nnet(weight ~ age, missing = mean)"), layered, 4)
-	b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: thresholds})
-	b.Possible = append(b.Possible, mergedRisk, "A risk without a summary.")
+const generatedCall = `nnet(sex ~ . - spared - eligible, decay = 1, missing = "typical", simplify = TRUE, tolerant = TRUE, split = "rows")`
 
-	want := []string{
-		"reconstruct the data of single patients", "who stands out", "very few patients lack", "estimate its totals",
-		"Those totals can show", "lacks an item altogether", "work out Bern's totals", "A risk without a summary.", "the proposer merged",
-	}
-	if got, isShortened := b.Risks(); !slices.EqualFunc(got, want, strings.Contains) || !isShortened {
-		t.Errorf("got %q, want lines on %q", got, want)
+// approvable has a study of each kind, without the keys that come before it.
+var approvable = map[string]string{
+	"generated":  asks("", generatedCall),
+	"adaptive":   asks("", "nnet(sex ~ ., adaptive = TRUE, revision = 3)") + withEpsilon,
+	"mean":       asks("", "nnet(weight ~ age, missing = mean)"),
+	"question":   asks("", "lm(weight ~ age)"),
+	"noisy":      asks("", "table(sex, hiv)") + withEpsilon,
+	"on shares":  asks(`reveal = "coefficients"`, "lm(weight ~ age)"),
+	"task":       "task = \"synthetic\"\n",
+	"program":    "name = \"s\"\ndictionary = \"dictionary.toml\"\n" + withProgram,
+	"no table":   "name = \"s\"\n" + withProgram,
+	"private":    "name = \"s\"\ndictionary = \"dictionary.toml\"\n" + withProgram + withEpsilon,
+	"validation": "name = \"s\"\n" + withProgram + "validate = true\n",
+}
+
+// settleAmong returns a study as Bern sees it among so many hospitals, or nil if it cannot run there.
+func settleAmong(text string, n int) (*Study, Members) {
+	m := Members{Self: "Bern", Thresholds: protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(protocol.SchemeShamir, n, 0))}}
+	for i := range n - 1 {
+		m.Others = append(m.Others, fmt.Sprint("H", i+1))
 	}
 
-	for _, summary := range riskSummaries {
-		if len(strings.Fields(summary.line)) > 20 || strings.Contains(summary.line, ". ") {
-			t.Errorf("%q is not one sentence of at most 20 words", summary.line)
+	s, err := Parse([]byte(text), func(name string) ([]byte, error) {
+		if name == "program.toml" {
+			return []byte(clippingProgram), nil
 		}
+		return []byte(layered), nil
+	})
+	if err == nil {
+		_, err = s.Settle(m.Thresholds)
+	}
+	if err != nil {
+		return nil, m
+	}
+	return s, m
+}
+
+func synopsisOf(t *testing.T, text, proposer string) Brief {
+	t.Helper()
+	s, m := settleAmong(text, 4)
+	if s == nil {
+		t.Fatalf("four hospitals cannot run:\n%s", text)
+	}
+	return s.Synopsis(m, proposer)
+}
+
+func TestEveryStudyHasAtMostThreeRisksWhoseRemediesWork(t *testing.T) {
+	for name, text := range approvable {
+		runs := 0
+		for _, keys := range []string{
+			"", `scheme = "shamir"`, `scheme = "masked"`, `scheme = "paillier"`, `quorum = "safe"`, `helpers = ["h1"]`, `helpers = ["bern"]`,
+		} {
+			for _, n := range []int{2, 3, 4, 5, 6, 9} {
+				if s, m := settleAmong(keys+"\n"+text, n); s != nil {
+					runs++
+					t.Run(fmt.Sprint(name, " ", keys, " ", n), func(t *testing.T) { checkRisks(t, s, m, keys+"\n"+text) })
+				}
+			}
+		}
+		if runs == 0 {
+			t.Errorf("no federation can run the study %q", name)
+		}
+	}
+}
+
+var (
+	raising = regexp.MustCompile(`H1 can raise that to (\w+) hospitals \((.*)\)\.`)
+	waiting = regexp.MustCompile(`wait for all \((.*)\)\.`)
+	remedy  = regexp.MustCompile(`H1 can |[Nn]o setting|Approve only|can then reject|Only differential|data team|must not side`)
+)
+
+func checkRisks(t *testing.T, s *Study, m Members, text string) {
+	b := s.Synopsis(m, "H1")
+	if len(b.Possible) < 1 || len(b.Possible) > 3 {
+		t.Errorf("%d risks: %q", len(b.Possible), b.Possible)
+	}
+	for _, risk := range b.Possible {
+		if lines := strings.Split(risk, "\n"); !remedy.MatchString(lines[len(lines)-1]) {
+			t.Errorf("%q does not end with a remedy", risk)
+		}
+	}
+
+	shown := fmt.Sprint(b)
+	for _, entry := range s.Brief(m).Possible {
+		isSummarised := slices.ContainsFunc([]string{noPrivacyRisk, standOutRisk, simplifyRisk, absenceRisk, leftOutRisk}, func(risk string) bool {
+			return strings.HasPrefix(entry, risk)
+		})
+		if n := strings.Count(shown, entry); !isSummarised && n != 1 {
+			t.Errorf("the first screen has %q %d times", entry, n)
+		}
+	}
+
+	// Each remedy is written into the study, as its proposer would.
+	with := func(keys string) *Study {
+		if strings.Contains(keys, "quorum") {
+			text = strings.Replace(text, `quorum = "safe"`, "", 1)
+		}
+		mended, _ := settleAmong(strings.ReplaceAll(keys, ", ", "\n")+"\n"+text, m.Thresholds.Parties)
+		if mended == nil {
+			t.Fatalf("the study cannot have %s", keys)
+		}
+		return mended
+	}
+	if keys := waiting.FindStringSubmatch(shown); keys != nil && with(keys[1]).describeAbsence(m.Thresholds) != nil {
+		t.Errorf("an absence is a risk in spite of %s", keys[1])
+	}
+	if claim := raising.FindStringSubmatch(shown); claim != nil {
+		mended := with(claim[2])
+		needed := mended.exposure(m).smallestCoalition()
+		if s.Samples() {
+			needed = min(needed, cmp.Or(mended.Colluders, 1)+1)
+		}
+		if words.Number(needed) != claim[1] {
+			t.Errorf("with %s it takes %d hospitals, and not %s", claim[2], needed, claim[1])
+		}
+	}
+}
+
+func TestARiskHasTheRemedyThatSuitsItsStudy(t *testing.T) {
+	const byNoise, notAsItStands = "Chur can prevent that by differential privacy", "cannot have it as it stands"
+	for text, want := range map[string][]string{
+		"scheme = 'paillier'\n" + approvable["generated"]: {byNoise, "(smallest_set = 4)", "Under Paillier, no setting"},
+		"scheme = 'masked'\n" + approvable["generated"]:   {byNoise, "(smallest_set = 4)", "to three hospitals (smallest_set = 4)"},
+		"smallest_set = 4\n" + approvable["generated"]:    {byNoise, "do not have.\nNo setting"},
+		"helpers = ['h1']\n" + approvable["generated"]:    {notAsItStands, "No setting"},
+		approvable["program"]:                             {byNoise, "misses a round", "three hospitals"},
+		approvable["no table"]:                            {notAsItStands, "misses a round", "three hospitals"},
+		approvable["adaptive"]:                            {"each row", "(smallest_set = 4, colluders = 2)", "does not hide"},
+		approvable["noisy"]:                               {"No setting"},
+		approvable["question"]:                            {"several studies", "No setting"},
+	} {
+		if got := synopsisOf(t, text, "Chur").Possible; !slices.EqualFunc(got, want, strings.Contains) {
+			t.Errorf("%s\ngot %q, want risks with %q", text, got, want)
+		}
+	}
+}
+
+func TestWhatIsSpecialToAStudyStaysInItsSynopsis(t *testing.T) {
+	for _, c := range []struct {
+		text, proposer, part string
+		isShown              bool
+	}{
+		{approvable["generated"], "Chur", "nnet(", false},
+		{approvable["generated"], "Chur", "18 to 110", false},
+		{approvable["adaptive"], "Chur", "(calculated: ", true},
+		{asks("", strings.Replace(generatedCall, "tolerant = TRUE", "subset = age == 87", 1)), "Chur", "nnet(", true},
+		{asks("", strings.Replace(generatedCall, "sex", "I(age > 86)", 1)), "Chur", "age > 86", true},
+		{approvable["mean"], "Chur", "nnet(weight ~ age, missing = mean)", true},
+		{approvable["generated"], "Bern", leftOutRisk, true},
+		{approvable["generated"], "Chur", leftOutRisk, false},
+		{approvable["adaptive"], "Chur", "Epsilon = 3", true},
+		{approvable["program"], "Chur", "A malicious program", true},
+		{approvable["program"], "Chur", "The program decides", true},
+		{"scheme = 'paillier'\n" + approvable["program"], "Chur", "only encrypted (Paillier). Only totals over 3 or more hospitals", true},
+		{"scheme = 'masked'\n" + approvable["question"], "Chur", "random masks, which cancel out in the total. Only totals over all four", true},
+	} {
+		if got := fmt.Sprint(synopsisOf(t, c.text, c.proposer)); strings.Contains(got, c.part) != c.isShown {
+			t.Errorf("%s\nwant %q: %v, in %s", c.text, c.part, c.isShown, got)
+		}
+	}
+
+	s, err := Parse([]byte(asks(`population = "cohort"`, "lm(weight ~ age)")), func(string) ([]byte, error) { return []byte(layered), nil })
+	require.NoError(t, err)
+	_, m := settleAmong("", 4)
+	if got, want := s.Synopsis(m, "Chur").Items, s.Brief(m).Items[2:]; !slices.Equal(got, want) || len(got) == 0 {
+		t.Errorf("beside the question's own, the study reads %q, want %q", got, want)
+	}
+	if _, particular := s.condenseRisks(m, "Chur", []string{"A risk without a rule."}); len(particular) != 1 {
+		t.Errorf("a new risk becomes %q", particular)
 	}
 }
 

@@ -15,3 +15,8 @@ func Number(n int) string {
 	}
 	return words.Number(n)
 }
+
+// Risks returns Possible, of which nothing is shortened.
+//
+// Deprecated: use [Study.Synopsis].
+func (b Brief) Risks() (lines []string, isShortened bool) { return b.Possible, false }

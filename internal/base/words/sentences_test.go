@@ -26,7 +26,7 @@ const (
 var layTexts = []string{
 	"internal/base/htmlpage", "model/plain", "node/page", "node/service/approval_patients.go", "node/service/approval_text.go",
 	"node/service/status_listing.go", "node/study/brief.go",
-	"node/study/brief_costs.go", "node/study/brief_network.go",
+	"node/study/brief_costs.go", "node/study/brief_network.go", "node/study/brief_risks.go", "node/study/brief_synopsis.go",
 }
 
 // texts returns the templates and messages of [layTexts] by their position.

@@ -17,8 +17,7 @@ func remarksOnTable(a *cli.App, all []string) []string {
 	return outofrange.Brief(all)
 }
 
-// approvalText returns a study's text with only these remarks, and a line for each risk. --verbose, --json and the record keep the
-// whole text.
+// approvalText returns the first screen of a study's text, with only these remarks. --verbose, --json and the record keep the whole text.
 func approvalText(a *cli.App, shown *service.Shown) string {
 	render := func(remarks []string) (text string) {
 		title := "Your table"

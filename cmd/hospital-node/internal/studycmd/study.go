@@ -110,7 +110,8 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 	cmd := a.Group("study", "Propose, approve and follow studies",
 		propose, newStudyList(a), newStudyResults(a), newStudyVariables(a), newStudyDelete(a),
 		one("show", "Show what a study asks, what leaves the hospital, and who sees it",
-			"Each risk has one line, the gravest first. --verbose gives their details and remedies.", showStudy),
+			"Says what protects the patients, and gives at most three general risks, the gravest first, each with\n"+
+				"its remedy. --verbose adds each variable, the exact question and more on each risk.", showStudy),
 		one("approve", "Approve a study for this hospital",
 			"Shows the study unless you have seen it, and approves it. It starts when enough hospitals have\n"+
 				"approved it and are connected.", approveStudy),
