@@ -71,7 +71,7 @@ func TestTheReadmesComparisonIsThatOfItsDemo(t *testing.T) {
 	w.expect(table, quoted[1:]...)
 }
 
-// The commands run as they stand, except for the founder's address and a short key. Each line of Chur is typed at the others, too.
+// The commands run as they stand, except for the two addresses and a short key. Each line of Chur is typed at the others, too.
 func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 	long.SkipUnlessSlow(t)
 	t.Parallel()
@@ -101,7 +101,9 @@ func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 		case "run":
 			typeAt(line+" &", "bern")
 		case "join":
-			typeAt(line, others...)
+			withoutAddress, _, _ := strings.Cut(line, " --address ")
+			typeAt(withoutAddress, "aachen", "dresden")
+			typeAt(strings.Replace(line, "node.chur.example:443", "127.0.0.1:4006", 1), "chur")
 			typeAt("run --home chur &", others...)
 		case "confirm":
 			typeAt(line, append(others, "bern")...)
@@ -122,7 +124,11 @@ func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 	}
 
 	w.run(exitOK, "study watch --home chur "+name)
-	w.expect(w.run(exitOK, "study results --home chur "+name), "hidden = 8", "accuracy")
+	w.expect(w.run(exitOK, "study results --home chur "+name), "A neural network predicts", "Chur's patients alone", "accuracy")
+	w.expect(w.run(exitOK, "study results --verbose --home chur "+name), "hidden = 8")
+	if printed := w.run(exitOK, "doctor --home aachen"); strings.Contains(printed, "Everything depends on") {
+		t.Errorf("the federation has a central point:\n%s", printed)
+	}
 }
 
 func TestTheReadmesProgramTrainsAndPredicts(t *testing.T) {
