@@ -67,8 +67,8 @@ func TestARepeatedLineOutlivesAnImportThatChangesItsInputs(t *testing.T) {
 		first[line] = f.propose(line)
 	}
 
-	f.expect(f.run(exitOK, "study show related --home bern"), "y ~ . - total, decay = 1.25")
-	f.expect(f.run(exitOK, "study show unrelated --home bern"), "y ~ ., decay = 1.5")
+	f.expect(f.run(exitOK, "study show related --home bern --verbose"), "y ~ . - total, decay = 1.25")
+	f.expect(f.run(exitOK, "study show unrelated --home bern --verbose"), "y ~ ., decay = 1.5")
 }
 
 func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
