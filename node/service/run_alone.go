@@ -59,9 +59,12 @@ func (s *Service) scheduleAlone(ctx context.Context) {
 
 	for _, e := range s.epochs() {
 		for _, p := range e.book.Studies() {
-			if mine := p.Said(e.self); q.settled[p.ID] || mine == nil || mine.Stage != proposal.Ended {
+			// No notice announces a result that was fetched after its epoch had closed, but a network's still awaits its baseline.
+			isUnannounced := e.book != s.book && p.Spec.Asks() && p.State() == proposal.Finished
+			if mine := p.Said(e.self); q.settled[p.ID] || mine == nil || mine.Stage != proposal.Ended && !isUnannounced {
 				continue
 			}
+
 			keys := programKeys(p.Spec)
 			mayBeDue := keys.IsDefined("alone") || keys.IsDefined("loop") || p.Spec.Asks() && p.Spec.HasCurve()
 			if !mayBeDue || s.lifeOf(p).IsDeleted() {

@@ -23,7 +23,7 @@ func (r *runningStudy) compareAtEnd(state []byte) {
 	r.accuracy.mu.Unlock()
 
 	if tracker := r.tracker.Load(); compare != nil && tracker != nil {
-		_ = panics.Catch(func() error { tracker.NoteComparison(compare(state)); return nil }) // it stays due
+		_ = panics.Catch(func() error { tracker.NoteComparison(compare(state)); return nil }) // after a panic it stays due
 	}
 }
 
@@ -55,7 +55,7 @@ func (s *Service) compareLater(ctx context.Context, place job.Place, p *proposal
 		_, compare := trainBaseline(ctx, j.Work.(rounds.Questions))
 		question, found = compare(state)
 	} else { // the error may describe the table
-		failure = errors.New("the study's snapshot cannot be read")
+		failure = errors.New("the patients can no longer be read as in the training")
 	}
 
 	s.folders.Lock()

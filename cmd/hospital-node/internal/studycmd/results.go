@@ -29,6 +29,7 @@ import (
 	"consilium/node/service"
 )
 
+// baselineWait is how long awaitTraining waits. The baseline of a large table takes longer, and the results then say so.
 const baselineWait = 10 * time.Second
 
 // resultsReport has the answers in the form that readers see.
