@@ -249,13 +249,13 @@ func TestATableAsItComesServesNewPatients(t *testing.T) {
 	}
 	name := w.latestStudy("testnet/chur", 1)
 	shown := w.run(exitOK, "study show --home testnet/chur "+name)
-	if !regexp.MustCompile(`(?s)does not list are replaced.*a regression predict.*Leaves`).MatchString(shown) || strings.Contains(shown, "reject") {
+	if !regexp.MustCompile(`(?s)does not list are replaced.*a regression predict.*Protection`).MatchString(shown) || strings.Contains(shown, "reject") {
 		t.Errorf("want this hospital's table, then the question, and no advice to reject:\n%s", shown)
 	}
 	w.approveAndWatch(1)
 
 	printed := w.run(exitOK, "study results --home testnet/bern "+name)
-	if !strings.HasPrefix(printed, "Question 1: accuracy") || !strings.Contains(printed, "  hospital-node predict") {
+	if !strings.HasPrefix(printed, "A regression predicts course == 'relapse' with an AUC") || !strings.Contains(printed, "  hospital-node predict") {
 		t.Errorf("want the figures first, and the next command:\n%s", printed)
 	}
 	w.followAdvice(printed)

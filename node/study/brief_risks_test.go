@@ -183,6 +183,9 @@ func TestWhatIsSpecialToAStudyStaysInItsSynopsis(t *testing.T) {
 	if got, want := s.Synopsis(m, "Chur").Items, s.Brief(m).Items[2:]; !slices.Equal(got, want) || len(got) == 0 {
 		t.Errorf("beside the question's own, the study reads %q, want %q", got, want)
 	}
+	if got := synopsisOf(t, asks("", "nnet(I(age > 86) ~ sex)"), "Chur").Items; len(got) > 0 {
+		t.Errorf("the question names all that it reads, but the synopsis adds %q", got)
+	}
 	if _, particular := s.condenseRisks(m, "Chur", []string{"A risk without a rule."}); len(particular) != 1 {
 		t.Errorf("a new risk becomes %q", particular)
 	}

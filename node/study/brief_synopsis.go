@@ -81,6 +81,9 @@ func (s *Study) isNamedIn(sentences []string) func(label string) bool {
 	for _, text := range s.questionTexts() {
 		asked := plain.Read(text, s.Variables())
 		named = append(append(named, asked.Of...), asked.Outcome, asked.By)
+		if call, _ := nnetcall.Read(text); len(call.Outcome.Names()) == 1 { // the outcome in words may be a comparison
+			named = append(named, plain.Labels(call.Outcome.Names(), s.Variables())...)
+		}
 	}
 
 	all := strings.Join(sentences, " ")
