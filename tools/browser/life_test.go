@@ -158,7 +158,7 @@ func (f *federation) cutOff(propose func(string) (string, error), anna context.C
 		f.until(".", "study", "approve", "network", "--home", f.home(name))
 	}
 	do(f.t, anna, "sees it run", chromedp.Navigate(dresden+"/"), says("is running."), click("h2 a"), says("Who takes part"),
-		says("may reconstruct the data"))
+		says("may reconstruct a patient's whole record"))
 	f.until("(Step|Round) [1-9][0-9]", "study", "list", "--home", f.home("dresden"))
 	f.must("testnet", "strike", "disconnect:chur", "--dir", f.dir)
 	do(f.t, anna, "sees who is away", says("Chur is not connected. The others go on."), says("Dresden's own test examples"))
