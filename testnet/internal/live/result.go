@@ -72,7 +72,11 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 
 // describeGain compares a network with the one that the reporting hospital has trained alone. It returns "" if there is none.
 func describeGain(r curve.Report) string {
-	const metric = "accuracy"
+	if benefit := r.Benefit(); benefit != nil {
+		return strings.Join(benefit, " ")
+	}
+
+	const metric = "accuracy" // of more than two classes
 	for _, own := range r.Own {
 		joint := curve.At(own.Points, r.Chosen).Metrics
 		if own.Alone != nil && joint != nil {
