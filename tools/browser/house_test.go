@@ -77,7 +77,7 @@ func TestFromAnotherMachine(t *testing.T) {
 	if out, err := visitor.CombinedOutput(); err != nil || !strings.Contains(string(out), "--- PASS: TestVisitor") {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if text := f.must("study", "show", "pilot", "--home", f.home("west")); !strings.Contains(text, "west yes") {
+	if text := f.must("study", "show", "pilot", "--home", f.home("west")); !strings.Contains(text, "West have approved") {
 		t.Fatalf("west has not approved:\n%s", text)
 	}
 }
