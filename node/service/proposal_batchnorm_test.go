@@ -1,6 +1,7 @@
 package service
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -88,4 +89,35 @@ func programFiles(name, programKeys, packKeys string) map[string][]byte {
 		proposal.StudyFile: fmt.Appendf(nil, "name = %q\n[program]\nfile = 'p.toml'\n%s", name, programKeys),
 		"p.toml":           []byte("metrics = ['loss']\n" + packKeys + "[[tensor]]\nname = 'w'\ndtype = 'F32'\n[[file]]\nname = 'a.py'\ntext = ''\n"),
 	}
+}
+
+func TestThePackOf0160IsProposedBesideAMemberOnIt(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		const pack = "method = 'fit'\n[loop]\nepochs = 2\n%s\n[joint_norms]\nchannels = [4]\n%s\n[[tensor]]\nname = 'w'\ndtype = 'F32'\n" +
+			"[[file]]\nname = 'a.py'\ntext = ''\n"
+		earlier, current := fmt.Appendf(nil, pack, "", ""), fmt.Appendf(nil, pack, "breaks_ties = true", "control = 0.15")
+
+		f := newFederation(t, 3)
+		client := NewClient(f.Homes[0])
+		expect := func(name string, want []byte, warnings int) {
+			text := fmt.Appendf(nil, "name = %q\n[program]\nfile = 'p.toml'\n", name)
+			shown, err := client.Propose(t.Context(), Wanted{Files: map[string][]byte{proposal.StudyFile: text, "p.toml": current}, Draft: true})
+			require.NoError(t, err)
+			files, err := client.Files(t.Context(), name)
+			require.NoError(t, err)
+			if !bytes.Equal(files["p.toml"], want) || strings.Count(shown.Text, "a version before 0.17.0") != warnings {
+				t.Errorf("%s: want %d warnings and the pack\n%s\ngot\n%s\nand the text\n%s", name, warnings, want, files["p.toml"], shown.Text)
+			}
+		}
+		expect("current", current, 0)
+
+		time.Sleep(time.Second)
+		f.end(2)
+		f.announce(0, 2, "0.16.0")
+		b, err := trainer.ParseBundle(earlier)
+		require.NoError(t, err)
+		expect("mixed", b.Encode(), 2)
+	})
 }

@@ -37,6 +37,7 @@ type scriptedHospitals struct {
 	gradient func(hospital, i int, weight float64) float64 // nil: −1, so that a weight adds up the rates
 	loss     func(round int) float64
 	isAbsent func(step int) bool // of the fourth
+	isScored bool                // the second metric is an AUC, which never changes
 }
 
 // train returns the final state.
@@ -75,6 +76,12 @@ func (h scriptedHospitals) update(s state, hospital int) *update {
 		}
 	}
 	u.metrics = []float64{1}
+	if h.isScored {
+		u.metrics, u.testExamples = append(u.metrics, 0), 100
+		for i := range 100 {
+			u.scores, u.labels = append(u.scores, float64(i%10+3*(i/50))), append(u.labels, float64(i/50))
+		}
+	}
 	if e := s.pendingEvaluation(); e != nil {
 		u.metrics[0] = h.loss(e.Round)
 	}

@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -12,6 +13,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/model/batchnorm"
 	"consilium/internal/model/curve"
+	"consilium/node/internal/feature"
 	"consilium/protocol"
 )
 
@@ -22,7 +24,7 @@ import (
 const sectionNorms = "joint norms"
 
 // takeJointNorms records the layers that a program has offered, in place of its warning about them. A saved run gets none, and neither
-// does a program that was packed without them.
+// does a program that was packed without them. Likewise, only a new pack gets today's control.
 func (b *Bundle) takeJointNorms(offered *batchnorm.Layers, s Start) {
 	wasPackedWithout := b.Untrained != "" && b.JointNorms == nil
 	if offered == nil || wasPackedWithout || s.AsRelease0150 || s.AsRelease0140 || s.packsAsEarlier() {
@@ -30,10 +32,30 @@ func (b *Bundle) takeJointNorms(offered *batchnorm.Layers, s Start) {
 		return
 	}
 
+	if offered.Control = b.normControl(); b.Untrained == "" && !s.packsAs0160() {
+		offered.Control = batchnorm.Control
+	}
 	b.JointNorms = offered
 	isReplaced := func(fault string) bool { return fault == offered.Otherwise }
 	b.Faults = slices.DeleteFunc(b.Faults, isReplaced)
 	b.certainFaults = slices.DeleteFunc(b.certainFaults, isReplaced)
+}
+
+// normControl returns the control that the pack records, or 0.
+func (b *Bundle) normControl() float64 { return cmp.Or(b.JointNorms, &batchnorm.Layers{}).Control }
+
+// warnOfOldControl warns of a library that ignores the pack's control, as a container's may. Its hospital can take part all the same,
+// since the control changes only how fast its layers follow their batches.
+func (t *Trainer) warnOfOldControl(r logFields) {
+	if !t.normalisesJointly() || t.normControl() == 0 {
+		return
+	}
+	text := ""
+	if !feature.NormControl.In(r.Library) {
+		text = "The Python library is older than 0.17.0, so its BatchNorm is more likely to oscillate. Install this node's library where " +
+			"the program runs."
+	}
+	t.remark(remarkOnLibrary, text)
 }
 
 func (b *Bundle) checkJointNorms() error {
@@ -154,4 +176,40 @@ func (p *Plan) warnOfShortAverages(s state) []string {
 		return p.warnOfBatchNorm(p.rounds(s))
 	}
 	return nil
+}
+
+// A training counts as unstable if, in its second half, the test loss rises on average by more than maxJumps of all that it has fallen.
+// In imitated trainings of at least minTestsForJumps tests, that flagged 35 of 45 runs whose score was over 0.08 below the pooled one,
+// and 29 of 328 that were within 0.04 of it.
+const (
+	maxJumps         = 0.1
+	minTestsForJumps = 20
+)
+
+// warnOfJumps warns of a finished training with a joint layer whose test loss jumps. A dropout shifts the joint loss, so it takes only
+// the tests on the most frequent number of examples.
+func warnOfJumps(r curve.Report) []string {
+	series := map[int][]float64{}
+	var losses []float64
+	for _, point := range r.Points {
+		if loss, isMeasured := point.Metrics[metricLoss]; isMeasured && point.Round > 0 {
+			if series[point.Tested] = append(series[point.Tested], loss); len(series[point.Tested]) > len(losses) {
+				losses = series[point.Tested]
+			}
+		}
+	}
+	if r.End == curve.Running || r.JointNorms == nil || r.JointNorms.Joint == 0 || len(losses) < minTestsForJumps {
+		return nil
+	}
+
+	late := losses[len(losses)/2:]
+	rises := 0.0
+	for i := 1; i < len(late); i++ {
+		rises += max(late[i]-late[i-1], 0)
+	}
+	if rises/float64(len(late)-1) <= maxJumps*(losses[0]-slices.Min(losses)) {
+		return nil
+	}
+	return []string{"The test loss jumps, so the training was unstable, and the model may be worse than the pooled one.",
+		`Joint BatchNorm can cause that. Try a lower rate, or Adam in place of SGD.`}
 }

@@ -107,6 +107,73 @@ func TestOnlyANewPackGetsJointNorms(t *testing.T) {
 	}
 }
 
+func TestOnlyANewPackGetsTheControl(t *testing.T) {
+	for name, c := range map[string]struct {
+		bundle Bundle
+		start  Start
+		want   float64
+	}{
+		"a new pack":         {want: 0.15},
+		"a saved run":        {start: Start{AsRelease0160: true}},
+		"a pack of 0.16.0":   {bundle: Bundle{Untrained: "00", JointNorms: &batchnorm.Layers{}}},
+		"a pack that has it": {bundle: Bundle{Untrained: "00", JointNorms: &batchnorm.Layers{Control: 0.2}}, want: 0.2},
+	} {
+		c.bundle.takeJointNorms(withNorms().JointNorms, c.start)
+		frame := c.bundle.startFrame(c.start)
+		hasKey := bytes.Contains(c.bundle.Encode(), []byte("control"))
+		if frame.NormControl != c.want || hasKey != (c.want != 0) || frame.As0160 != c.start.AsRelease0160 {
+			t.Errorf("%s: the frame is %+v, want a control of %v in it and in the pack\n%s", name, frame, c.want, c.bundle.Encode())
+		}
+	}
+}
+
+func TestALibraryThatIgnoresTheControlGetsARemark(t *testing.T) {
+	b := withNorms()
+	b.JointNorms.Control = batchnorm.Control
+	p, err := NewPlan(Plan{Bundle: b, Parties: 3})
+	require.NoError(t, err)
+
+	h := New(t.Context(), p, Config{Keep: t.TempDir()})
+	for want, library := range []string{"0.17.0", "0.16.0"} {
+		h.warnOfOldControl(logFields{Library: library})
+		var report curve.Report
+		require.NoError(t, report.AddRemarks(h.cfg.Keep, "a"))
+		if len(report.Remarks) != want {
+			t.Errorf("library %s has the remarks %q, want %d", library, report.Remarks, want)
+		}
+	}
+}
+
+func TestAJumpingLossIsWarnedOf(t *testing.T) {
+	for name, c := range map[string]struct {
+		tests, joint int
+		jump         float64 // of every second loss, beside a fall of about 1
+		isDropout    bool    // that test lacks a hospital
+		want         bool
+	}{
+		"large jumps":     {tests: 20, joint: 1, jump: 0.4, want: true},
+		"small jumps":     {tests: 20, joint: 1, jump: 0.1},
+		"few tests":       {tests: 19, joint: 1, jump: 0.4},
+		"no joint layer":  {tests: 20, jump: 0.4},
+		"a hospital away": {tests: 60, joint: 1, jump: 0.4, isDropout: true},
+	} {
+		r := curve.Report{End: curve.Finished, JointNorms: &curve.JointNorms{Joint: c.joint, Layers: 2}}
+		for round := 1; round <= c.tests; round++ {
+			point := curve.Point{Round: round, Tested: 90, Metrics: map[string]float64{"loss": 1 / float64(round)}}
+			if round%2 == 0 {
+				point.Metrics["loss"] += c.jump
+			}
+			if round%2 == 0 && c.isDropout {
+				point.Tested = 60
+			}
+			r.Points = append(r.Points, point)
+		}
+		if got := warnOfJumps(r); (got != nil) != c.want {
+			t.Errorf("%s: the warning is %q, want one: %v", name, got, c.want)
+		}
+	}
+}
+
 // Each hospital has one class, which BatchNorm on its own batch removes from the input.
 func TestAScriptWithBatchNormLearnsWhatOnlyTheHospitalsTogetherShow(t *testing.T) {
 	s, err := packTorch(t, `

@@ -1,5 +1,6 @@
 """BatchNorm with the statistics of all hospitals. The nodes' part is tested in node/trainer."""
 import copy, json, unittest
+from unittest import mock
 
 import numpy as np
 import torch
@@ -11,6 +12,7 @@ import consilium
 from consilium._data.batches import Examples
 from consilium._fit.learner import Learner
 from consilium._model import state
+from consilium._node import launch
 from test_fit import X, Y, run
 
 DATA = TensorDataset(X, Y)
@@ -71,6 +73,19 @@ class Method(unittest.TestCase):
         errors = [federation.round(number) for number in range(81, 141)]
         self.assertGreater(errors[0], 0.1)
         self.assertLess(errors[-1], 1e-3)
+
+    def test_the_pack_decides_on_the_control(self):
+        def error_in_second_round(**start):
+            with mock.patch.object(launch, "_frame", start):
+                federation = Federation()
+                federation.averages[[12, -1]] = 1  # the evidence by which both layers are joint
+                federation.round(1)
+                for learner in federation.learners:
+                    learner.learn._source.data.tensors[0].mul_(2)
+                return federation.round(2)
+
+        self.assertEqual(error_in_second_round(), error_in_second_round(norm_control=0.4))
+        self.assertNotEqual(error_in_second_round(), error_in_second_round(norm_control=0.15))
 
     def test_a_layer_begins_as_plain_batch_norm(self):
         federation = Federation()

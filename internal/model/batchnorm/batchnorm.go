@@ -12,6 +12,11 @@ import (
 // MinRounds is the length of a training below which the averages have too little time to help much.
 const MinRounds = 80
 
+// Control is κ of a new pack: the part of a batch's deviation from its hospital's averages that a joint layer adds to the joint ones. With 0
+// a training can diverge under SGD. But that part also hides a change in the differences between the hospitals until their averages have
+// followed it, and with this delay a narrow U-Net oscillates from 0.25 on.
+const Control = 0.15
+
 const (
 	maxLayers   = 2000
 	maxChannels = 1 << 22 // of all layers
@@ -22,12 +27,17 @@ type Layers struct {
 	Channels []int `toml:"channels" json:"channels"`
 	// Otherwise is the warning that applies wherever the layers cannot be joint.
 	Otherwise string `toml:"otherwise" json:"otherwise"`
+	// Control is 0 in a pack of release 0.16.0, whose κ is 0.4.
+	Control float64 `toml:"control,omitzero" json:"-"`
 }
 
 // Check refuses sizes that no model has. l may be nil.
 func (l *Layers) Check() error {
 	if l == nil {
 		return nil
+	}
+	if !(l.Control >= 0 && l.Control <= 1) {
+		return errors.New("control in [joint_norms] must be from 0 to 1: pack the program again")
 	}
 
 	isOutOfRange := func(channels int) bool { return channels < 1 || channels > maxChannels }

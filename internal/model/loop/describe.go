@@ -37,6 +37,27 @@ func (l *Loop) Describe() string {
 	return text + l.describeBest()
 }
 
+// MinShare is the fewest examples that a hospital contributes to a batch: MIN_SHARE of the library.
+const MinShare = 10
+
+// DescribeAmong is Describe for so many hospitals, whose smallest shares may add up to more than the script's batch.
+func (l *Loop) DescribeAmong(hospitals int) string {
+	least := MinShare * hospitals
+	if l.FullBatch || l.Batch == 0 || l.Batch >= least {
+		return l.Describe()
+	}
+	return l.Describe() + "\n" + DescribeLargerBatch(fmt.Sprint("at least ", least), l.Batch, float64(least)/float64(l.Batch))
+}
+
+// LargerBatch begins the sentence of DescribeLargerBatch.
+const LargerBatch = "Each hospital contributes ten examples or more"
+
+// DescribeLargerBatch gives the real size of a batch, beside the one that was asked for.
+func DescribeLargerBatch(size string, asked int, passes float64) string {
+	return fmt.Sprintf("%s, so a batch has %s in place of %s, and an epoch makes %.1f passes over the examples.", LargerBatch, size,
+		words.Thousands(asked), passes)
+}
+
 func (l *Loop) describeBatches() string {
 	switch {
 	case l.FullBatch:

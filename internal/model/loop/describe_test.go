@@ -31,3 +31,15 @@ func TestTheAuthorReadsWhichEpochIsKept(t *testing.T) {
 		}
 	}
 }
+
+func TestASmallBatchIsDescribedWithItsRealSize(t *testing.T) {
+	l := &Loop{Epochs: 2, Batch: 8}
+	const want = "\nEach hospital contributes ten examples or more, so a batch has at least 40 in place of 8, and an epoch makes 5.0 passes over " +
+		"the examples."
+	if got := l.DescribeAmong(4); got != l.Describe()+want {
+		t.Errorf("the description is %q, want it to end in %q", got, want)
+	}
+	if l.Batch = 40; l.DescribeAmong(4) != l.Describe() {
+		t.Errorf("a batch that is large enough is described as %q", l.DescribeAmong(4))
+	}
+}

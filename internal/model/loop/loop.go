@@ -24,6 +24,8 @@ type Loop struct {
 	// Best and Patience are the defaults of the study's keys of these names. Patience counts epochs.
 	Best     string `toml:"best,omitempty" json:"best"`
 	Patience int    `toml:"patience,omitzero" json:"patience"`
+	// BreaksTies lets the lower test loss decide between equal AUCs, which have two decimals. The node sets it when it packs the script.
+	BreaksTies bool `toml:"breaks_ties,omitempty" json:"-"`
 
 	// Classes is a digest of the numbers that a Dataset such as ImageFolder has given its classes, on which all hospitals must agree.
 	Classes string `toml:"classes,omitempty" json:"classes"`

@@ -76,10 +76,19 @@ func TopLevelKey(name string) *regexp.Regexp {
 	return regexp.MustCompile(`\A((?:[^\[\n].*\n|\n)*?)` + name + ` = .*\n`)
 }
 
-// isRepacked reports whether a pack differs from an earlier one at most in those lines or by the gain of joint BatchNorm.
+// isRepacked reports whether a pack differs from an earlier one at most in those lines or by what later releases have improved.
 func isRepacked(earlier *trainer.Bundle, later trainer.Bundle) bool {
 	if earlier.JointNorms == nil {
 		later.JointNorms = nil
+	} else if later.JointNorms != nil {
+		norms := *later.JointNorms
+		norms.Control = earlier.JointNorms.Control
+		later.JointNorms = &norms
+	}
+	if earlier.Loop != nil && later.Loop != nil {
+		loop := *later.Loop
+		loop.BreaksTies = earlier.Loop.BreaksTies
+		later.Loop = &loop
 	}
 
 	a, b := earlier.Encode(), later.Encode()

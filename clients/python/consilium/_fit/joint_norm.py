@@ -22,7 +22,7 @@ from typing import Any, NamedTuple, Optional
 import torch
 from torch.nn import functional
 
-CONTROL = 0.4  # κ; with 0 a training diverges under SGD, and with 1 a residual network loses accuracy
+CONTROL = 0.4  # κ of a pack that records none; internal/model/batchnorm has that of a new one, and its reasons
 RATE = 0.25  # of the moving averages, after the first rounds
 MAX_GAP = 3  # rounds after which a hospital's own averages are too old to be compared with the joint ones
 MAX_VARIANCE = 1e7  # the sum clips larger changes, and the lag of J would then pass for evidence
@@ -100,9 +100,9 @@ class _Normalise(torch.autograd.Function):
         mean = m
         q = u = variance = v + layer.eps
         if layer.own is not None:
-            mean = layer.joint[MEAN] + CONTROL * (m - layer.own[MEAN])
+            mean = layer.joint[MEAN] + norms.control * (m - layer.own[MEAN])
             q = q + (m - mean)**2
-            u = layer.own[VARIANCE] + CONTROL * (q - layer.own[VARIANCE])
+            u = layer.own[VARIANCE] + norms.control * (q - layer.own[VARIANCE])
             variance = layer.joint_variance * u / layer.own[VARIANCE]
 
         layer.totals[:SHIFT] += norms.examples * torch.stack([m, q])
@@ -126,8 +126,8 @@ class _Normalise(torch.autograd.Function):
         # The input's gradient is γ g / σ − (shift + slope (x − μ)) / N, for N values in a channel.
         shift, slope = a * inverse, b / variance
         if layer.own is not None:
-            correction = CONTROL * (b - layer.own[SCALE]) / u
-            shift = (layer.joint[SHIFT] + CONTROL * (a - layer.own[SHIFT])) * inverse - CONTROL * correction * (m - mean)
+            correction = norms.control * (b - layer.own[SCALE]) / u
+            shift = (layer.joint[SHIFT] + norms.control * (a - layer.own[SHIFT])) * inverse - norms.control * correction * (m - mean)
             slope = layer.joint[SCALE] / variance + correction
 
         of_input = None
@@ -147,7 +147,8 @@ def _affine(x: Any, mean: Any, variance: Any, weight: Any, bias: Any) -> Any:
 class JointNorms:
     """Some BatchNorm layers with running statistics. Their classes and their state_dict stay as they are."""
 
-    def __init__(self, modules: Sequence[Any]) -> None:
+    def __init__(self, modules: Sequence[Any], control: float = CONTROL) -> None:
+        self.control = control
         self._layers = [_Layer(module) for module in modules]
         self.channels = [int(module.num_features) for module in modules]
         self.sizes = [4 * channels + 1 for channels in self.channels]  # of each layer's part of the joint values

@@ -9,9 +9,10 @@ import torch
 from .. import torchrun
 from .._data.batches import Examples
 from .._model import groupnorm, state
+from .._node import launch
 from .._node.arrays import array
 from . import devices
-from .joint_norm import JointNorms
+from .joint_norm import CONTROL, JointNorms
 from .lightning import Progress
 
 EVALUATION_BATCH = 64  # without a micro_batch
@@ -142,7 +143,7 @@ class Learner:
         step, self.progress.step = self.progress.step, 0
         layers = self.batch_norms()
         self.progress.step = step
-        return JointNorms(layers)
+        return JointNorms(layers, launch.start_if_received().norm_control or CONTROL)
 
     def precision(self) -> contextlib.AbstractContextManager[Any]:
         return devices.autocast(self._device_type, self.autocast)

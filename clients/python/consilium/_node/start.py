@@ -35,6 +35,7 @@ class Start:
     # What this launch is for.
     inspect: bool = False  # the program is only being packed: it is checked and described, and does not train
     as_earlier: bool = False  # it is packed with the findings of release 0.8.0
+    as_0_16: bool = False  # likewise, with none that came after release 0.16.0
     validate: bool = False
     trained_by: str = ""
     max_values: float = math.inf
@@ -48,6 +49,7 @@ class Start:
     epochs: bool = False
     loss_tensors: Sequence[str] = ()
     pooled_buffers: Sequence[str] = ()
+    norm_control: float = 0  # κ of _fit/joint_norm.py
     hash_fixed: bool = False
     local_frozen: bool = False
     sent_frozen: Sequence[str] = ()
