@@ -1,20 +1,39 @@
-"""Names the cause of an error that a script's Dataset or batches raise deep in this library, while the program is packed."""
+"""Names the cause of an error that a script's Dataset or batches raise deep in this library, or that the nodes' way of training causes."""
 import contextlib, inspect, re
 from collections.abc import Iterator, Mapping
 from typing import Any, Optional
 
 import torch
 
+from .._data import generators
 from .._data.batches import describe_error
 from .._fit.learner import sample_readable
+from .._fit.loop_optimiser import SEVERAL_OPTIMISERS
 from .._fit.setup import Setup
+from .._node.refusal import CannotHonour
+from .._node.task import FrozenChanged
 
 _TARGET_KEY = re.compile(r"label|target|outcome|^(y|class|seg|segmentation)$", re.IGNORECASE)
 
 
 @contextlib.contextmanager
+def refusing_by_name() -> Iterator[None]:
+    """Replaces the errors that may arise only in a round, as for a hospital's own micro-batch, by a refusal."""
+    try:
+        yield
+    except FrozenChanged as error:
+        raise CannotHonour(f"a step that changes the frozen tensor {error.name}, as a moving average or max_norm does",
+                           "leave that out, since the nodes change a parameter only by its gradient") from None
+    except ValueError as error:
+        if "Expected more than 1 value per channel" not in str(error):
+            raise
+        raise CannotHonour("BatchNorm on a single example", "let batch_size, micro_batch and CONSILIUM_MICRO_BATCH be at least 3, or "
+                           'pass norm="group"') from None
+
+
+@contextlib.contextmanager
 def explaining(setup: Setup) -> Iterator[None]:
-    """Replaces an error by its cause, if that is known. It does nothing to a program that works."""
+    """Replaces an error at packing by its cause, if that is known. It does nothing to a program that works."""
     try:
         yield
     except Exception as error:
@@ -22,6 +41,8 @@ def explaining(setup: Setup) -> Iterator[None]:
             if examples.why_no_batch:
                 raise SystemExit(f"the Dataset fails on an example that it has returned before: {examples.why_no_batch}") from None
 
+        if "does not require grad" in str(error) and generators.find(setup.arguments.step, (torch.optim.Optimizer,)):
+            raise CannotHonour("a step that steps an optimiser itself", SEVERAL_OPTIMISERS) from None
         if line := _suggest_step(setup):
             raise SystemExit(f"consilium.fit cannot tell the model's inputs from the target in this batch: {describe_error(error)}\n"
                              f"In place of the loss, pass the following, after checking its fields:\n  step=lambda model, batch: {line}\n"

@@ -1,5 +1,5 @@
 """Finds the parts of a script that would have no effect: an optimiser that fit does not get, and lines that never run."""
-import ast, gc, linecache, os, traceback
+import ast, gc, itertools, linecache, os, traceback
 from collections.abc import Iterator
 from types import FrameType
 from typing import Any, Optional
@@ -8,7 +8,7 @@ import torch
 
 from .._fit import loop_optimiser, loop_schedule
 from .._fit.loop import ONE_MODEL, Loop
-from .._node import findings
+from .._node import findings, launch
 from .._node.refusal import CannotHonour
 
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
@@ -16,6 +16,8 @@ _WITHOUT_EFFECT = (*_DEFINITIONS, ast.Import, ast.ImportFrom, ast.Pass, ast.Retu
 _MAX_UNUSED = 3  # objects that are named
 _ENDLESS_WARM_UP = findings.note("the learning rate rises through all epochs, and never reaches the optimiser's. That warm-up seems to count "
                                  "batches, but consilium.fit steps the scheduler once an epoch. Write its lengths in epochs.")
+_SEVERAL_OPTIMISERS = findings.note("the script has optimisers for separate parts of the model, and consilium.fit steps at most one: "
+                                    f"{loop_optimiser.SEVERAL_OPTIMISERS}.")
 
 
 def find_faults(model: torch.nn.Module, loop: Optional[Loop]) -> list[str]:
@@ -53,7 +55,17 @@ def _describe_unused(model: torch.nn.Module, loop: Optional[Loop]) -> Iterator[s
     used = [loop.optimizer, *(loop_schedule.parts_of(loop.scheduler) if loop.scheduler else ())] if loop else []
 
     gc.collect()  # or an optimiser that the script has replaced would be found
-    for value in gc.get_objects():
+    objects = gc.get_objects()
+
+    if not launch.start().as_0_16:
+        held = [loop_optimiser.held_by(value) for value in objects if is_of_model(value)]
+        if any(first.isdisjoint(second) for first, second in itertools.combinations(held, 2)):
+            yield _SEVERAL_OPTIMISERS
+            return
+        if loop and loop.optimizer:  # any other belongs to another phase, and so does its scheduler
+            objects = [value for value in objects if loop_schedule.is_scheduler(value) and getattr(value, "optimizer", None) is loop.optimizer]
+
+    for value in objects:
         if is_of_model(value) and value not in used:
             settings = _format_settings(value.param_groups[0], "lr momentum weight_decay")
             yield findings.note(

@@ -14,12 +14,17 @@ MAX_OBJECTS = 10_000
 
 def find(dataset: Any, kinds: tuple[type, ...] = KINDS) -> list[Any]:
     """The generators, or objects of other kinds, that a Dataset reaches through its attributes and through the variables that its methods use."""
-    seen, level = {id(dataset): dataset}, [dataset]
+    return [value for value in reachable(dataset) if isinstance(value, kinds)]
+
+
+def reachable(*roots: Any) -> list[Any]:
+    """Some objects, and all that they reach in that way."""
+    seen, level = {id(root): root for root in roots}, list(roots)
     for _ in range(MAX_DEPTH):
         new = {id(value): value for parent in level for value in _referents(parent) if id(value) not in seen}
         level = list(new.values())[:MAX_OBJECTS]
         seen.update(new)
-    return [value for value in seen.values() if isinstance(value, kinds)]
+    return list(seen.values())
 
 
 def _referents(value: Any) -> list[Any]:

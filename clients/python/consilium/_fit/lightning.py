@@ -8,7 +8,7 @@ import torch
 from .._model.lightning_hooks import defines
 from .._node import findings
 from .._node.refusal import CannotHonour
-from . import loop_schedule
+from . import loop_optimiser, loop_schedule
 
 
 class Progress:
@@ -41,7 +41,8 @@ class Progress:
 
     def training_step(self, model: Any, batch: Any) -> Any:
         if not getattr(model, "automatic_optimization", True):
-            raise SystemExit("this LightningModule steps its optimisers itself: give consilium.fit a step that returns one loss")
+            raise SystemExit("this LightningModule steps its optimisers itself: give consilium.fit a step that returns one loss. Opposed "
+                             "losses, as in a GAN, need a loop of your own under consilium.run")
 
         # training_step takes the batch and, if it declares one, the batch's index.
         index = self.step % self.steps_per_epoch if self.is_followed else 0
@@ -81,7 +82,7 @@ def configure_optimizers(model: Any) -> tuple[Any, Any]:
     optimisers = [part for part in parts if isinstance(part, torch.optim.Optimizer)]
     schedulers = [part for part in parts if part not in optimisers]
     if len(optimisers) != 1:
-        raise CannotHonour(f"{len(optimisers)} optimisers from configure_optimizers", "return one, with a group for each part of the model")
+        raise CannotHonour(f"{len(optimisers)} optimisers from configure_optimizers", loop_optimiser.SEVERAL_OPTIMISERS if optimisers else "return one")
     return optimisers[0], schedulers[0] if len(schedulers) == 1 else schedulers or None
 
 

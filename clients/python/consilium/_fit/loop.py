@@ -12,7 +12,9 @@ from .._node.refusal import CannotHonour
 from . import lightning, loop_optimiser, loop_schedule
 from .arguments import Arguments
 
-ONE_MODEL = "a study trains one model. Call it once, for one fold or phase, and let epochs= count the epochs"
+ONE_MODEL = ("a study trains one model. Call it once, for one fold or phase, and let epochs= count the epochs. A further phase is a "
+             'study of its own: begin it with consilium.load(model, "first") and --file first/model.safetensors, where first has the '
+             "results, or name the first study in the key start of a study file")
 
 
 class Loop:
@@ -25,6 +27,7 @@ class Loop:
 
         self._arguments = arguments
         self.is_still_warming_up = False  # in the last epoch; describe finds out
+        self.rates: list[list[float]] = []  # of each group by epoch; likewise
         self.data = loaders.unwrap(arguments.data, "data")
         self.test = loaders.unwrap(arguments.test, "test")
         self.optimizer, self.scheduler = arguments.optimizer, arguments.scheduler
@@ -103,9 +106,9 @@ class Loop:
 
         loop |= loop_optimiser.describe(self.optimizer, state.tensors(self._arguments.model))
         loop["plateau"] = loop_schedule.describe_plateau(self.scheduler)
-        played = loop_schedule.play(self.scheduler, self.optimizer, epochs)
-        self.is_still_warming_up = loop_schedule.is_still_warming_up(self.optimizer, played, epochs)
-        for group, rates in zip(loop["groups"], played):
+        self.rates = loop_schedule.play(self.scheduler, self.optimizer, epochs)
+        self.is_still_warming_up = loop_schedule.is_still_warming_up(self.optimizer, self.rates, epochs)
+        for group, rates in zip(loop["groups"], self.rates):
             group["rates"] = rates
         loop["groups"] = [group for group in loop["groups"] if group["tensors"]]
         return loop

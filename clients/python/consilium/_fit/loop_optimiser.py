@@ -16,6 +16,9 @@ _SHARED: dict[type, tuple[str, ...]] = {
 _BY_GROUP = ("lr", "weight_decay", "decoupled_weight_decay")
 _WITHOUT_EFFECT = ("foreach", "fused", "capturable")
 
+SEVERAL_OPTIMISERS = ("if all parts minimise one loss, use one optimiser with a group for each. Opposed losses, as in a GAN, need a loop of "
+                      "your own under consilium.run")
+
 
 def held_by(optimizer: Any) -> set[int]:
     """The identities of its parameters."""

@@ -14,6 +14,7 @@ from .._model import groupnorm, loss_modules, state
 from .._model.lightning_hooks import BatchHooks, defines
 from .._node import corrections, findings, launch
 from .._node.notes import noted
+from .._node.refusal import CannotHonour
 from .._node.start import Start
 from . import class_auc, devices, dpsgd, own_step, poisson, precision
 from .arguments import Arguments
@@ -63,6 +64,9 @@ class Setup:
 
     def _prepare_model(self) -> None:
         model, study, norm = self.model, self.study, self.arguments.norm
+        if lazy := [name for name, value in (*model.named_parameters(), *model.named_buffers()) if torch.nn.parameter.is_lazy(value)]:
+            raise CannotHonour(f"a lazy layer whose {lazy[0]} has no shape yet", "call the model once on a batch of zeros, before "
+                               "consilium.fit, or name the layer's size")
         if norm in ("group", "freeze") and study.inspect and groupnorm.scripted(model):
             raise SystemExit(f'norm="{norm}" cannot change a BatchNorm within TorchScript: pass the model without torch.jit.script or trace')
         self.replaced_norms = groupnorm.replace(model, norm, keep_layers=not self._is_old_model)

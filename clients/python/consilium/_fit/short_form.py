@@ -156,12 +156,16 @@ def _choose_target_form(loss: Any, output: torch.Tensor, target: torch.Tensor) -
     def pair(first: float, second: float, like: torch.Tensor) -> Any:
         return torch.stack([like.new_full(like.shape[1:], value) for value in (first, second)])
 
-    outputs = pair(0.25, 0.75, output.detach())
+    # PyTorch 1 compares float64 with float32, and fails only in the backward pass.
+    outputs = pair(0.25, 0.75, output.detach()).requires_grad_(output.dtype == torch.float64)
     for form in _TARGET_FORMS:
         try:
-            with torch.no_grad(), warnings.catch_warnings():
+            with torch.set_grad_enabled(outputs.requires_grad), warnings.catch_warnings():
                 warnings.simplefilter("ignore")
-                right, swapped = (float(loss(outputs, form(outputs, pair(first, 1 - first, target)))) for first in (0, 1))
+                values = [loss(outputs, form(outputs, pair(first, 1 - first, target))) for first in (0, 1)]
+                right, swapped = map(float, values)
+                if getattr(values[0], "requires_grad", False):
+                    torch.autograd.grad(values[0], outputs, allow_unused=True)
         except (RuntimeError, ValueError, IndexError, TypeError, AssertionError) as error:
             if devices.mixes_devices(error):  # no fault of the form: the step is repeated with its operands moved
                 raise

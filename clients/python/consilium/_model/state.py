@@ -181,5 +181,7 @@ def _trainable_and_buffers(model: "torch.nn.Module", state: dict[str, Any]) -> d
 def unchanged(model: "torch.nn.Module") -> Iterator[None]:
     """Restores a module's tensors afterwards."""
     before = {name: array(value).copy() for name, value in _trainable_and_buffers(model, tensors(model)).items()}
-    yield
-    assign(model, before)
+    try:
+        yield
+    finally:
+        assign(model, before)

@@ -19,6 +19,13 @@ class Tensor(NamedTuple):
     fixed: Optional[frozen.Frozen]  # if its values never change
 
 
+class FrozenChanged(ValueError):
+    def __init__(self, name: str) -> None:
+        super().__init__(f"{name} was frozen when the program began, and has changed: let it require a gradient from the beginning, or "
+                         "name it in run(averaged=[…])")
+        self.name = name
+
+
 def _frame_order(tensors: list[Tensor]) -> list[int]:
     """The indices of the tensors that travel in a round: the shared ones, then the hospital's own."""
     return sorted((i for i, t in enumerate(tensors) if t.kind != "fixed"), key=lambda i: tensors[i].kind == "own")
@@ -150,8 +157,7 @@ class Task:
             if shape_of(values) != t.shape:
                 raise ValueError(f"the answer's {t.name} has the shape {shape_of(values)}, but {t.shape} was expected")
             if t.fixed and not t.fixed.equals(values):
-                raise ValueError(f"{t.name} was frozen when the program began, and has changed: let it require a gradient from the "
-                                 "beginning, or name it in run(averaged=[…])")
+                raise FrozenChanged(t.name)
         return [floats(arrays[i]) for i in _frame_order(self._tensors)]
 
     def answer_fingerprints(self, values: Any, examples: int, of_tests: Sequence[Any] = ()) -> None:
