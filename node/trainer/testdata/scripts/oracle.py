@@ -1,0 +1,112 @@
+"""Writes drawn scripts, and judges what the nodes have made of them. search_scripts_test.go sends a line of JSON for each request."""
+import json, os, pathlib, pickle, re, sys, types, warnings
+from typing import Any, Optional
+
+import torch
+
+import plain, traits
+
+NOISE = 3e-6  # relative, on each gradient of a second pooled run, which shows how far rounding alone can take a result
+
+# Differences beyond rounding, as parts of how far the training has moved a tensor. One between the two may be warned of, and need not be.
+MAX_UNWARNED, MAX_EQUAL = 3e-3, 1e-5
+
+CLAIM = "will differ from the pooled one"
+
+
+def lay_out(folder: pathlib.Path, seed: int, names: Optional[list[str]]) -> dict[str, Any]:
+    """Writes the script, a folder of data for each hospital, and one with the data of all."""
+    names = traits.draw(seed) if names is None else names
+    wards = [f"ward{n + 1}" for n in range(len(traits.settings(names)["sizes"]))]
+    for part in "train", "test", "probe":
+        own = [traits.cases(seed, names, 0 if part == "probe" else n, part) for n in range(len(wards))]
+        pooled = own[0] if part == "probe" else {key: [row for cases in own for row in cases[key]] for key in own[0]}
+        for name, cases in zip([*wards, "pooled"], [*own, pooled]):
+            (folder / name / "data").mkdir(parents=True, exist_ok=True)
+            (folder / name / "data" / f"{part}.pickle").write_bytes(pickle.dumps(cases))
+    return dict(traits=names, wards=wards, script=traits.write(seed, names))
+
+
+def run_pooled(folder: pathlib.Path, script: str, **changes: Any) -> Any:
+    """What the script saves if plain.fit trains it on the data of all hospitals. changes replace the arguments of that call."""
+    sys.modules["consilium"] = stand_in = types.ModuleType("consilium")
+    vars(stand_in)["fit"] = lambda *given, **keywords: plain.fit(*given, **keywords | changes)
+    os.chdir(folder / "pooled")
+    exec(compile(script, "train.py", "exec"), {"__name__": "__main__"})
+    return torch.load("result.pt")
+
+
+def distance(a: Any, b: Any) -> float:
+    return float((a.to(torch.cdouble) - b.to(torch.cdouble)).detach().abs().norm().nan_to_num(1e9)) if a.shape == b.shape else 1e9
+
+
+def largest_gap(found: Any, pooled: Any, noisy: Any, untrained: Any) -> tuple[float, str]:
+    """The largest difference beyond rounding, and where it is."""
+    gaps = []
+    for name, want in pooled["tensors"].items():
+        moved = distance(want, untrained["tensors"][name]) + 0.003 * distance(want, torch.zeros_like(want)) + 1e-9
+        gaps.append(((distance(found["tensors"][name], want) - 10 * distance(noisy["tensors"][name], want)) / moved, name))
+
+    for name in pooled["history"].keys() - {"accuracy"}:  # which one example makes jump
+        runs = [torch.tensor(run["history"][name]) for run in (found, pooled, noisy)]
+        known = runs[0][:min(map(len, runs))].isfinite()  # the manual allows missing values
+        got, want, other = (values[:len(known)][known] for values in runs)
+        gaps.append(((distance(got, want) - 10 * distance(other, want)) / (float(want.norm()) + 1e-9), f"the history of {name}"))
+
+    if found["best_epoch"] != pooled["best_epoch"]:
+        gaps.append((1, f"the best epoch, {found['best_epoch']} for {pooled['best_epoch']}"))
+    return max(gaps)
+
+
+def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: str, aucs: dict[str, float]) -> tuple[str, str]:
+    """The verdict, and its detail. said is all that the author was told, and result the file that the script has saved, or ""."""
+    def matching(key: str) -> list[str]:
+        return [name for name, pattern in traits.having(key, names).items() if re.search(pattern, said)]
+
+    script = traits.write(seed, names)
+    try:
+        pooled, noisy = run_pooled(folder, script, aucs=aucs), run_pooled(folder, script, aucs=aucs, noise=NOISE)
+        untrained = run_pooled(folder, script, epochs=0)
+    except Exception as error:
+        return "invalid", f"plain PyTorch raises {type(error).__name__}: {str(error)[:100]!r}"
+    if not all(value.isfinite().all() for value in pooled["tensors"].values()):
+        return "invalid", "plain PyTorch diverges"
+
+    if "Traceback" in said:
+        return "traceback", ""
+    if not result:
+        return ("refused", matching("refusal")[0]) if matching("refusal") else ("wrongly refused", "")
+
+    exact, rounded, first = (run["tensors"]["output"] for run in (pooled, noisy, untrained))
+    if noisy["best_epoch"] != pooled["best_epoch"] or distance(exact, rounded) > MAX_UNWARNED * distance(exact, first):
+        return "invalid", "rounding alone changes the result"
+
+    gap, where = largest_gap(torch.load(result), pooled, noisy, untrained)
+    detail = f"{gap:.2g} in {where}"
+    if gap <= MAX_UNWARNED:
+        is_claimed = any(CLAIM in line and not line.startswith("It could not be") for line in said.splitlines())
+        is_founded = gap > MAX_EQUAL and matching("cause")
+        return "false alarm" if is_claimed and not is_founded else "equal", detail
+    if matching("cause"):
+        return "warned", f"{matching('cause')[0]}: {detail}"
+    return ("excused", next(iter(limits))) if (limits := traits.having("limit", names)) else ("silent", detail)
+
+
+def main() -> None:
+    torch.set_num_threads(1)
+    warnings.simplefilter("ignore")
+    limits = list(traits.having("limit", list(traits.SLOT_OF)).values())
+    print(json.dumps(dict(torch=torch.__version__, limits=limits)), flush=True)
+
+    for line in sys.stdin:
+        request = json.loads(line)
+        script = pathlib.Path(request["folder"]), request["seed"], request["traits"]
+        if outcome := request.get("outcome"):
+            reply = dict(zip(("verdict", "detail"), judge(*script, **outcome)))
+        else:
+            reply = lay_out(*script)
+        print(json.dumps(reply), flush=True)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,82 @@
+"""An ordinary loop over full batches, in place of consilium.fit. It shares no code with the library, and follows docs/reference/fit.md."""
+import copy, math
+from typing import Any, Optional
+
+import torch
+
+
+class History(dict[str, list[float]]):
+    best_epoch = 0
+
+
+def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: Any, epochs: int, test: Any, step: Any = None,
+        measure: Any = None, micro_batch: Optional[int] = None, max_grad_norm: Optional[float] = None, best: Optional[str] = None,
+        patience: Optional[int] = None, noise: float = 0, aucs: Optional[dict[str, float]] = None) -> History:
+    """noise imitates the rounding of the secure sum. aucs has the nodes' figure by epoch: it comes from groups of scores, which only
+    they know, so best="auc" chooses by that."""
+    def evaluate() -> dict[str, float]:
+        model.eval()
+        with torch.no_grad():
+            batch = _whole(test)
+            found = measure(model, batch) if measure else dict(loss=train_step(model, batch))
+            if best == "accuracy":
+                known = batch[1] >= 0
+                found["accuracy"] = (model(batch[0])[known].argmax(1) == batch[1][known]).double().mean()
+        return {name: float(_mean(value)) for name, value in found.items()}
+
+    def merit(epoch: int, metrics: dict[str, float]) -> Optional[tuple[float, ...]]:
+        """Larger is better. It is None if the epoch has nothing to be chosen by."""
+        if best == "auc":
+            return (aucs[str(epoch)], -metrics["loss"]) if aucs and str(epoch) in aucs else None
+        if best:
+            return (-metrics[best.split()[-1]] if best == "loss" or best.startswith("least") else metrics[best.split()[-1]],)
+        return None
+
+    train_step = step or (lambda model, batch: loss(model(batch[0]), batch[1]))
+    evaluating = [module for module in model.modules() if not module.training]
+    parameters = list({id(p): p for group in optimizer.param_groups for p in group["params"]}.values())
+    best = best or ("loss" if patience else None)
+    history, jitter = History(), torch.Generator().manual_seed(1)
+    record = merit(0, evaluate())  # the untrained model competes
+    kept, idle = copy.deepcopy(model.state_dict()), 0
+
+    for epoch in range(1, epochs + 1):
+        model.train()
+        for module in evaluating:
+            module.eval()
+        model.zero_grad()
+        optimizer.zero_grad()
+        _mean(train_step(model, _whole(data))).backward()
+
+        for p in parameters:
+            if noise and p.grad is not None and not p.grad.is_sparse:
+                p.grad += (p.grad != 0) * noise * (0.03 + p.grad.abs().mean()) * torch.randn(p.shape, generator=jitter)
+        if max_grad_norm:
+            torch.nn.utils.clip_grad_norm_(parameters, max_grad_norm)
+        optimizer.step()
+
+        metrics = evaluate()
+        for name, value in metrics.items():
+            history.setdefault(name, []).append(value)
+        if not isinstance(scheduler, torch.optim.lr_scheduler.ReduceLROnPlateau):
+            scheduler and scheduler.step()
+        elif epoch > 1:  # the manual says that a plateau lowers the rate one step later
+            scheduler.step(history["loss"][-2])
+
+        candidate = merit(epoch, metrics)
+        if record is None or candidate is not None and (candidate > record or math.isnan(record[0])):
+            history.best_epoch, record, kept, idle = epoch, candidate, copy.deepcopy(model.state_dict()), 0
+        elif candidate is not None and (idle := idle + 1) == patience:
+            break
+
+    model.load_state_dict(kept)
+    model.eval()
+    return history
+
+
+def _whole(loader: Any) -> Any:
+    return loader if isinstance(loader, tuple) else next(iter(loader))
+
+
+def _mean(value: Any) -> Any:
+    return value[0] if isinstance(value, tuple) else value
