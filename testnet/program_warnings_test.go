@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/trainer"
 )
 
 // The shares of a batch of 32 are 26, 3 and 3, and the smaller ones become ten.
@@ -38,4 +40,37 @@ consilium.fit(torch.nn.Linear(2, 1), examples(160 if number == 1 else 20), test=
 			t.Errorf("want %q once in\n%s", want, text)
 		}
 	}
+}
+
+func TestASavedRunAndAPackOf0160GainNothing(t *testing.T) {
+	python := long.Torch(t)
+	t.Setenv("OMP_NUM_THREADS", "1")
+	const script = `import consilium, torch
+model = torch.nn.Sequential(torch.nn.BatchNorm1d(2), torch.nn.Linear(2, 2))
+model.register_buffer("key", torch.tensor(2**24 + 1))
+data = torch.randn(20, 2), torch.arange(20) % 2
+consilium.fit(model, data, test=data, epochs=2, best="auc")
+`
+	pack := func(head, tail string, files map[string]string) *trainer.Bundle {
+		s, err := readManifest(t.Context(), write(t, head+"hospitals = 3\n[study.program]\n"+tail, files), Virtual)
+		require.NoError(t, err)
+		defer s.close()
+		return s.workload.(*programTraining).plan.Bundle
+	}
+	expect := func(name string, b *trainer.Bundle, words ...string) {
+		for _, word := range []string{"control =", "breaks_ties =", "round integers"} {
+			if strings.Contains(string(b.Encode()), word) != slices.Contains(words, word) {
+				t.Errorf("%s: want only %q in\n%s", name, words, b.Encode())
+			}
+		}
+	}
+
+	command, files := fmt.Sprintf("program = '%s train.py'\n", python), map[string]string{"train.py": script}
+	expect("a new run", pack(command, "", files), "control =", "breaks_ties =", "round integers")
+	earlier := pack("# One run of a sweep by release 0.16.0. \n"+command, "", files)
+	expect("a saved run", earlier)
+
+	earlier.Run, earlier.Files = []string{"train.py"}, []trainer.File{{Name: "train.py", Text: script}}
+	files = map[string]string{"p.toml": string(earlier.Encode())}
+	expect("a pack", pack(fmt.Sprintf("program = '%s'\n", python), "file = 'p.toml'\n", files), "round integers")
 }
