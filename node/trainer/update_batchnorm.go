@@ -211,5 +211,5 @@ func warnOfJumps(r curve.Report) []string {
 		return nil
 	}
 	return []string{"The test loss jumps, so the training was unstable, and the model may be worse than the pooled one.",
-		`Joint BatchNorm can cause that. Try a lower rate, or Adam in place of SGD.`}
+		"Joint BatchNorm can cause that. Try Adam in place of SGD, or a lower rate."}
 }

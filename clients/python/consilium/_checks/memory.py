@@ -43,7 +43,7 @@ class Memory:
         self._holders: dict[int, Any] = {}
         self._first: dict[Variable, Any] = {}
         self._generators: list[Any] = []
-        with contextlib.suppress(Exception):  # an object may object to being looked at
+        with contextlib.suppress(Exception):  # a lazy proxy may raise anything
             self._find_holders()
             self._first = {variable: value for variable, value in self._values().items() if _is_number(value)}
 
@@ -75,7 +75,8 @@ class Memory:
 
     def rewind(self) -> None:
         """Gives the numbers and flags their first values again."""
-        self._assign(self._changed_numbers())
+        with contextlib.suppress(Exception):  # find_faults reports it
+            self._assign(self._changed_numbers())
 
     def _tensors(self) -> dict[Variable, torch.Tensor]:
         """The dense tensors of floats that are neither the model's, nor computed from its weights within a forward pass."""

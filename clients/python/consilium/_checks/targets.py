@@ -31,9 +31,10 @@ def _read_targets(examples: Examples, fewest: int) -> dict[int, float]:
     for index in sample_order(len(examples), 0).tolist():
         if len(rows) >= fewest and (len(rows) >= MAX_READ or values > MAX_READ_VALUES):
             break
-        if (batch := examples.collated([index])) is not None:
-            rows[index] = [_signature(part) for part in reversed(_tensors(batch))]  # among equals, the last one is the target
-            values += count_values(batch)
+        with contextlib.suppress(Exception):  # a collate that drops unusable examples fails on such a one alone
+            if (batch := examples.collated([index])) is not None:
+                rows[index] = [_signature(part) for part in reversed(_tensors(batch))]  # among equals, the last one is the target
+                values += count_values(batch)
 
     varying = [column for column in zip(*rows.values()) if len(set(column)) > 1]
     return dict(zip(rows, min(varying, key=lambda column: len(set(column)), default=[0.0] * len(rows))))
