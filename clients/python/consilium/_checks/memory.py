@@ -161,7 +161,8 @@ class Memory:
         try:
             self._assign(values)
             with state.unchanged(learner.model):
-                learner.train_mode().zero_grad(set_to_none=True)
+                learner.train_mode()
+                learner.zero_grad()
                 if (loss := learner.loss(copy.deepcopy(batch), examples).mean).requires_grad:
                     loss.backward()
             return flat_gradient(learner)

@@ -82,7 +82,8 @@ def configure_optimizers(model: Any) -> tuple[Any, Any]:
     optimisers = [part for part in parts if isinstance(part, torch.optim.Optimizer)]
     schedulers = [part for part in parts if part not in optimisers]
     if len(optimisers) != 1:
-        raise CannotHonour(f"{len(optimisers)} optimisers from configure_optimizers", loop_optimiser.SEVERAL_OPTIMISERS if optimisers else "return one")
+        raise CannotHonour(f"{len(optimisers)} optimisers from configure_optimizers",
+                           loop_optimiser.SEVERAL_OPTIMISERS if optimisers else "return one")
     return optimisers[0], schedulers[0] if len(schedulers) == 1 else schedulers or None
 
 
