@@ -48,9 +48,9 @@ func dropTieBreak(b *trainer.Bundle) (hadIt bool) {
 	return hadIt
 }
 
-// dropUnreadableJointNorms takes each improvement out of a program that is about to be proposed, if a member could not read it, and
+// dropUnreadableImprovements takes each improvement out of a program that is about to be proposed, if a member could not read it, and
 // returns warnings for the proposer.
-func (s *Service) dropUnreadableJointNorms(files map[string][]byte) (warnings []string) {
+func (s *Service) dropUnreadableImprovements(files map[string][]byte) (warnings []string) {
 	if !slices.ContainsFunc(improvements, func(i improvement) bool { return !i.feature.Everywhere(s.hospital) }) {
 		return nil
 	}
