@@ -71,6 +71,7 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"listed twice", "warned"},
 		{"logged rate,steps", "equal"},
 		{"weighted by rate,by group", "equal"},
+		{"rate of zero,cosine,patience", "equal"},
 		{"patient auc", "equal"},
 		{"squares,float64", "equal"},
 		{"lazy", "refused"},

@@ -80,7 +80,8 @@ def play(scheduler: Any, optimizer: Any, epochs: int) -> list[list[float]]:
     rates: list[list[float]] = [[] for _ in groups]
     for _ in range(epochs):
         for group, of_group in zip(groups, rates):
-            of_group.append(float(f"{float(group['lr']):.9g}"))
+            rate = float(f"{float(group['lr']):.9g}")
+            of_group.append(0.0 if -1e-12 < rate < 0 else rate)  # the recursion of CosineAnnealingLR can pass 0 by a rounding error
         _step(scheduler, optimizer)
 
     for of_group in rates:

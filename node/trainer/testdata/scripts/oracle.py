@@ -12,6 +12,7 @@ NOISE = 3e-6  # relative, on each gradient of a second pooled run, which shows h
 MAX_UNWARNED, MAX_EQUAL = 3e-3, 1e-5
 
 CLAIM = "will differ from the pooled one"
+CLIPPED = "clipped to the study's bound"  # the warning of a gradient beyond the range, which any script can have if it diverges
 
 
 def lay_out(folder: pathlib.Path, seed: int, names: Optional[list[str]]) -> dict[str, Any]:
@@ -85,10 +86,15 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: 
     detail = f"{gap:.2g} in {where}"
     if gap <= MAX_UNWARNED:
         is_claimed = any(CLAIM in line and not line.startswith("It could not be") for line in said.splitlines())
-        is_founded = gap > MAX_EQUAL and matching("cause")
+        # Adam can amplify rounding until its allowance covers a real difference.
+        whole = largest_gap(torch.load(result), pooled, pooled, untrained)[0]
+        is_founded = matching("cause") and (gap > MAX_EQUAL or whole > MAX_UNWARNED)
+        detail += f", {whole:.2g} with rounding"
         return "false alarm" if is_claimed and not is_founded else "equal", detail
     if matching("cause"):
         return "warned", f"{matching('cause')[0]}: {detail}"
+    if CLIPPED in said:
+        return "warned", f"clipped: {detail}"
     return ("excused", next(iter(limits))) if (limits := traits.having("limit", names)) else ("silent", detail)
 
 

@@ -32,13 +32,17 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
             return (-metrics[best.split()[-1]] if best == "loss" or best.startswith("least") else metrics[best.split()[-1]],)
         return None
 
+    def saved() -> Any:
+        """The parameters of the loss belong to an epoch's model too."""
+        return copy.deepcopy(model.state_dict()), [p.detach().clone() for p in parameters]
+
     train_step = step or (lambda model, batch: loss(model(batch[0]), batch[1]))
     evaluating = [module for module in model.modules() if not module.training]
     parameters = list({id(p): p for group in optimizer.param_groups for p in group["params"]}.values())
     best = best or ("loss" if patience else None)
     history, jitter = History(), torch.Generator().manual_seed(1)
     record = merit(0, evaluate())  # the untrained model competes
-    kept, idle = copy.deepcopy(model.state_dict()), 0
+    kept, idle = saved(), 0
 
     for epoch in range(1, epochs + 1):
         model.train()
@@ -65,11 +69,13 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
 
         candidate = merit(epoch, metrics)
         if record is None or candidate is not None and (candidate > record or math.isnan(record[0])):
-            history.best_epoch, record, kept, idle = epoch, candidate, copy.deepcopy(model.state_dict()), 0
+            history.best_epoch, record, kept, idle = epoch, candidate, saved(), 0
         elif candidate is not None and (idle := idle + 1) == patience:
             break
 
-    model.load_state_dict(kept)
+    model.load_state_dict(kept[0])
+    for p, value in zip(parameters, kept[1]):
+        p.data.copy_(value)
     model.eval()
     return history
 
