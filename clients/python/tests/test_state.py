@@ -43,6 +43,7 @@ DIFFERENT = {
     "large integers": ("round integers", "model.register_buffer('keys', torch.tensor([2**24 + 1]))", ""),
     "a start noted in a buffer": ("changes weights", "model.register_buffer('ready', torch.tensor(0))", FIRST),
     "a start noted in an attribute": ("changes weights", "model.ready = 0", FIRST),
+    "a hook that clips later": ("hook clips.*1.bias", "model[1].bias.register_hook(lambda g: g.clamp(-500, 500))", ""),
     "listed twice": ("more than once.*1.bias", "optimizer.param_groups[0]['params'].append(model[1].bias)", ""),
     "class weights, singly": (NO_MEAN, WEIGHTED, "loss = loss / 2", ", micro_batch=1"),
     "rare events": (NO_MEAN, WEIGHTED + RARE, "loss = loss / 2"),
@@ -55,6 +56,7 @@ SOUND = {
     "kept outputs": (WIDER + "model.last = torch.zeros(3, 1)", "model.last = out.detach()[:3, :1]"),
     "a cache": ("model.size, model.ones = 0, None", "if len(out) > model.size:\n    model.size, model.ones = len(out), torch.ones(len(out), 1)\n"
                 "loss = loss + (out * model.ones[:len(out)]).mean()"),
+    "hooks that look or scale": ("log = []\nmodel[1].bias.register_hook(log.append)\nmodel[1].weight.register_hook(lambda g: g / 10)", ""),
     "a running mean": (RUNNING, MEAN),
     "a micro-batch that divides nothing": (RUNNING, MEAN, ", micro_batch=16"),
     "large integers that are exact": ("model.register_buffer('keys', torch.tensor([2**30]))", ""),

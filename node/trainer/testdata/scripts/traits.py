@@ -101,7 +101,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "conv": dict(IMAGE, body="self.body = nn.Sequential(nn.Conv2d(1, 2, 3, padding=1), nn.ReLU(), nn.MaxPool2d(2), nn.Flatten())"),
         "group norm": dict(IMAGE, body="self.body = nn.Sequential(nn.Conv2d(1, 2, 3), nn.GroupNorm(1, 2), nn.Flatten())"),
         "instance norm": dict(IMAGE, body="self.body = nn.Sequential(nn.Conv2d(1, 2, 3), nn.InstanceNorm2d(2, affine=True, "
-                                          "track_running_stats=True), nn.Flatten())"),
+                                          "track_running_stats=True), nn.Flatten())", cause=BUFFERS),
         "channels last": dict(IMAGE, body="self.body = nn.Sequential(nn.Conv2d(1, 2, 1), nn.Conv2d(2, 2, 3), nn.Flatten())"
                                           ".to(memory_format=torch.channels_last)"),
         "complex": dict(body="self.body = nn.Parameter(torch.randn(6, 5, dtype=torch.cfloat) / 3)",
@@ -152,7 +152,8 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
                             apply="if self.training and not self.ready:\n    self.shift.data.copy_(-h.detach().mean(0))\n    self.ready += 1\n"
                                   "h = h + self.shift"),
         "masked gradient": wrapped("nn.Linear(8, 8)\nself.layer.weight.register_hook(lambda g: g.tril())"),
-        "clamped gradient": wrapped("nn.Linear(8, 8)\nself.layer.weight.register_hook(lambda g: g.clamp(-0.02, 0.02))", cause=MEAN),
+        "clamped gradient": wrapped("nn.Linear(8, 8)\nself.layer.weight.register_hook(lambda g: g.clamp(-0.02, 0.02))",
+                                    cause=f"hook clips|{MEAN}"),
         "frozen batch norm": wrapped("nn.BatchNorm1d(8)", prepare="model.layer.eval()"),
         "batch norm": wrapped("nn.BatchNorm1d(8)", refusal=SINGLE, cause="BatchNorm")},
     "loss": {
