@@ -1,5 +1,5 @@
 """Writes drawn scripts, and judges what the nodes have made of them. search_scripts_test.go sends a line of JSON for each request."""
-import json, os, pathlib, pickle, re, sys, types, warnings
+import json, math, os, pathlib, pickle, re, sys, types, warnings
 from typing import Any, Optional
 
 import torch
@@ -81,6 +81,8 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: 
     exact, rounded, first = (run["tensors"]["output"] for run in (pooled, noisy, untrained))
     if noisy["best_epoch"] != pooled["best_epoch"] or distance(exact, rounded) > MAX_UNWARNED * distance(exact, first):
         return "invalid", "rounding alone changes the result"
+    if not pooled["best_epoch"] and not any(math.isfinite(value) for values in pooled["history"].values() for value in values):
+        return "invalid", "nothing of the training shows in the result"
 
     gap, where = largest_gap(torch.load(result), pooled, noisy, untrained)
     detail = f"{gap:.2g} in {where}"

@@ -149,6 +149,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
                                 apply="self.steps += self.training\nh = h * (1 + self.steps / 8)"),
         "annealed attribute": dict(layer="self.steps = 0", apply="self.steps += self.training\nh = h * (1 + self.steps / 8)", cause=COUNTS),
         "first batch": dict(layer="self.shift = nn.Parameter(torch.zeros(8))\nself.register_buffer('ready', torch.tensor(0))", cause=CHANGES,
+                            refusal=FROZEN,  # if the optimiser lacks it
                             apply="if self.training and not self.ready:\n    self.shift.data.copy_(-h.detach().mean(0))\n    self.ready += 1\n"
                                   "h = h + self.shift"),
         "masked gradient": wrapped("nn.Linear(8, 8)\nself.layer.weight.register_hook(lambda g: g.tril())"),
