@@ -28,4 +28,4 @@ stop here
 
 mkdir mounted && mount -t tmpfs -o size=1m none mounted && mv here mounted/ && ln -s mounted/here here
 dd if=/dev/zero of=mounted/ballast bs=4k 2>/dev/null
-expect "a full disk" "*the disk of here is full*" "$(doctor)"
+expect "a full disk" "*the disk of $PWD/here is full*" "$(doctor)"
