@@ -24,7 +24,13 @@ const (
 	Note = "For the author: "
 
 	leftOpen = "The author's trials left open whether "
+
+	// unusedStep begins the one note that approvers need too, since the source shows them another loss than the one that trains.
+	unusedStep = Note + "training_step is not used"
 )
+
+// defaultLoss is the packed form of the note that begins with unusedStep.
+const defaultLoss = "The program's training_step does not fit its batches, so a default loss trains the model in its place."
 
 // CodeMixesPatients ends a finding for which [MixesPatients] holds. It is part of the text, because nodes of earlier releases would
 // refuse a packed program with a further key.
@@ -79,6 +85,9 @@ func ToPack(all []string) (packed []string) {
 			claim, _, _ := strings.Cut(strings.TrimPrefix(strings.TrimPrefix(text, Unchecked), Unverified), ", because ")
 			text = leftOpen + claim + "."
 		}
+		if strings.HasPrefix(text, unusedStep) {
+			text = defaultLoss
+		}
 		if !strings.HasPrefix(text, Note) && !slices.Contains(packed, text) {
 			packed = append(packed, text)
 		}
@@ -87,7 +96,8 @@ func ToPack(all []string) (packed []string) {
 }
 
 // ToShow returns the findings that a study shows. An open question that was packed matters only to differential privacy, whose
-// guarantee depends on the answer.
+// guarantee depends on the answer. So does a replaced loss, since a training on the wrong one spends the budget for good.
 func ToShow(all []string, isPrivate bool) []string {
-	return slices.DeleteFunc(Sentences(all), func(text string) bool { return !isPrivate && strings.HasPrefix(text, leftOpen) })
+	isForPrivacy := func(text string) bool { return strings.HasPrefix(text, leftOpen) || text == defaultLoss }
+	return slices.DeleteFunc(Sentences(all), func(text string) bool { return !isPrivate && isForPrivacy(text) })
 }

@@ -31,6 +31,16 @@ func TestApproversReadOpenQuestionsOnlyUnderPrivacy(t *testing.T) {
 	}
 }
 
+func TestApproversOfAPrivateStudyReadOfAReplacedLoss(t *testing.T) {
+	packed := ToPack([]string{Note + "training_step is not used, because it raises KeyError on a batch of inputs and outcome."})
+
+	for isPrivate, want := range map[bool][]string{false: nil, true: {defaultLoss}} {
+		if got := ToShow(packed, isPrivate); !slices.Equal(got, want) {
+			t.Errorf("with privacy %v, approvers read %q, want %q", isPrivate, got, want)
+		}
+	}
+}
+
 func TestTheCodeOutlivesARewordingAndIsNotShown(t *testing.T) {
 	const reworded = "Patients influence each other."
 	packed := ToPack([]string{reworded + CodeMixesPatients})

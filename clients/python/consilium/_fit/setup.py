@@ -194,7 +194,7 @@ class Setup:
         with state.unchanged(self.model):
             misfit = own_step.find_misfit(step, self.model, batch, self.arguments.micro_batch)
             is_poisson = not misfit and table.scales_outcome() and own_step.is_poisson(step, self.model, batch)
-        if misfit:
+        if misfit:  # the node knows this note by its first words, and tells the approvers of a private study
             self.faults.append(findings.note(
                 f"training_step is not used, because it {misfit} on a batch of inputs and outcome. The default loss takes its place. "
                 "Let it accept (inputs, target), or pass loss=."))

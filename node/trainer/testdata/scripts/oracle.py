@@ -81,7 +81,7 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: 
     exact, rounded, first = (run["tensors"]["output"] for run in (pooled, noisy, untrained))
     if noisy["best_epoch"] != pooled["best_epoch"] or distance(exact, rounded) > MAX_UNWARNED * distance(exact, first):
         return "invalid", "rounding alone changes the result"
-    if not pooled["best_epoch"] and not any(math.isfinite(value) for values in pooled["history"].values() for value in values):
+    if not pooled["best_epoch"] and all(len(set(filter(math.isfinite, values))) <= 1 for values in pooled["history"].values()):
         return "invalid", "nothing of the training shows in the result"
 
     gap, where = largest_gap(torch.load(result), pooled, noisy, untrained)
