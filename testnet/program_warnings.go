@@ -25,7 +25,8 @@ func (x *programTraining) describeUntested(r curve.Report) []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("There are no joint metrics, because %s %s fewer than %d test examples, and a joint metric needs %d hospitals.",
-		words.And(words.Names(untested)), words.Plural(len(untested), "has", "have"), x.plan.Smallest, x.plan.SmallestSet)}
+		words.And(words.Names(untested)), words.Plural(len(untested), "has", "have"), x.plan.Smallest, x.plan.SmallestSet),
+		"Let the script hold back more examples there."}
 }
 
 // sayBatchOnce replaces the hospitals' remarks on the size of the batch, which is the same for all, by one warning.

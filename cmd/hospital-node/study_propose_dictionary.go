@@ -26,7 +26,8 @@ type proposedDictionary struct {
 	isGiven bool   // by --dictionary or as the home's own, rather than taken from a study
 	origin  string // completes "The dictionary is"
 
-	lost []string // the inputs of an earlier model for whose sake it has replaced the default
+	lost     []string // the inputs of an earlier model for whose sake it has replaced the default
+	replaced string   // the origin of that default
 
 	// A person has to read the parts that come from the hospital's table before they are sent.
 	isDrafted bool

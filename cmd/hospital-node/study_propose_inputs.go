@@ -48,6 +48,7 @@ func (p *flagProposal) keepInputs(ctx context.Context, latest proposedDictionary
 		kept, err = p.draftFromTable(ctx, false)
 	}
 	kept.lost = lost
+	kept.replaced = latest.origin
 	return kept, err
 }
 

@@ -102,7 +102,8 @@ func (c folderChoice) checkRepeat(folder string, state proposal.State) (warnings
 	case state.Closed():
 		return []string{fmt.Sprintf("That study has read %s, and --folder %s has no effect.", cmp.Or(granted, "its own folder"), folder)}, nil
 	case !reads.IsDir(granted):
-		return []string{fmt.Sprintf("That study lacks %s, and --folder has no effect here. Use %s.", cmp.Or(granted, "a folder"), approve)}, nil
+		return []string{fmt.Sprintf("That study cannot find %s, and --folder has no effect here. Use %s.", cmp.Or(granted, "a folder"),
+			approve)}, nil
 	case state == proposal.Running:
 		return nil, fmt.Errorf("%s. It has started: end it with `hospital-node study stop %s`, and propose it again", conflict, c.spec.Name)
 	}

@@ -82,6 +82,11 @@ func TestScriptsThatWereWrong(t *testing.T) {
 			t.Errorf("%v, want %s\n%s", j, c[1], j.said)
 		}
 	}
+
+	// Few seeds let a running mean cross the hinge between two passes of the check.
+	if j := s.play(771213, []string{"running mean", "margin"}); j.Verdict != "equal" {
+		t.Errorf("%v, want equal\n%s", j, j.said)
+	}
 }
 
 type scriptSearch struct {

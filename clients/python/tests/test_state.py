@@ -61,6 +61,7 @@ SOUND = {
     "a micro-batch that divides nothing": (RUNNING, MEAN, ", micro_batch=16"),
     "large integers that are exact": ("model.register_buffer('keys', torch.tensor([2**30]))", ""),
     "a mean, singly": ("", "loss = loss / 2", ", micro_batch=1"),
+    "a step for one example": ("", "loss = criterion(out[:1], batch[1][:1])", ", micro_batch=1"),
     "a collate that drops examples": ("loader = data.DataLoader([(X[i], Y[i]) if i != 58 else None for i in range(60)], 16, "
                                       "collate_fn=lambda items: data.default_collate([item for item in items if item]))", "", ", micro_batch=8"),
     "class weights in batches of one": (WEIGHTED + "\nloader = data.DataLoader(DATA, 1)", "loss = loss / 2"),

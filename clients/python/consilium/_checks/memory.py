@@ -26,8 +26,8 @@ READS_SCHEDULER = findings.differs(
     "The step reads the scheduler or the learning rate, which do not advance at the hospitals, so the training %s differ from the pooled "
     "one. Use a fixed value, or current_epoch in a LightningModule.")
 AVERAGES_WEIGHTS = findings.differs(
-    "The step keeps an average or a copy of the weights outside the model. The lines after consilium.fit find that untrained, so their "
-    "result will differ from the pooled one. Use the model itself, with best= or a rate that decays.")
+    "The step keeps an average or a copy of the weights outside the model. The lines after consilium.fit find that untrained. If they use "
+    "it, their result will differ from the pooled one. Use the model itself, with best= or a rate that decays.")
 
 LATE_CALL = 1_000_003  # by which every warm-up has ended
 SAMPLE = 1024  # values of a tensor that show whether it has changed

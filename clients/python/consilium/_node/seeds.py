@@ -81,7 +81,8 @@ def _reseed_after(owner: Any, name: str, seeds: Iterator[int]) -> None:
 
 
 def _pinned_generator() -> Any:
-    """Returns a stand-in for a generator without a seed, which is seeded again after each draw that may split the patients."""
+    """Returns a stand-in for a generator without a seed, which is seeded again after each draw, since its size may depend on the
+    number of patients."""
     seeds = itertools.count(1)
 
     def draw(generator: Any, name: str, *args: Any, **kwargs: Any) -> Any:
@@ -89,5 +90,6 @@ def _pinned_generator() -> Any:
         generator.bit_generator.state = np.random.PCG64(next(seeds)).state
         return result
 
-    methods = {name: functools.partialmethod(draw, name) for name in ("permutation", "shuffle", "choice", "integers", "random", "uniform")}
+    names = {name for name in vars(np.random.Generator) if not name.startswith("_")} - {"bit_generator", "spawn"}
+    methods = {name: functools.partialmethod(draw, name) for name in names}
     return type("Generator", (np.random.Generator,), methods)(np.random.PCG64(0))

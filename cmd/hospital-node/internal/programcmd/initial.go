@@ -26,6 +26,7 @@ const (
 	initialFromFolder = "the untrained model depends on the data in the folder, and every hospital of the study would get it. Make " +
 		"the model before the program reads the folder. Only if it starts from a file there that has no patients, such as published word " +
 		"vectors, declare that file public with --file"
+	initialIfRandom  = ". If the model is merely random, seed its generator just before you draw it"
 	initialFromBatch = "the program has run the model on some data before the training, which has moved its running statistics, and every " +
 		"hospital of the study would get them. Call model.eval() before such a forward pass, and model.train() after it"
 	initialHashesDiffer = "Warning: frozen tensors depend on the data. Only their hashes are sent, but a hospital whose program makes other " +
@@ -144,14 +145,14 @@ func (c *initialCheck) comparePinned(ctx context.Context) comparison {
 // packed it. Frozen values that travel never pass.
 func (c *initialCheck) blame(found comparison) error {
 	shared, frozen := differingTensors(found.whole, found.half)
-	finding := initialFromTable
+	finding := initialFromTable + initialIfRandom
 	switch {
 	case frozen == nil && !slices.ContainsFunc(shared, func(name string) bool { return !runningStatistic.MatchString(name) }):
 		finding = initialFromBatch
 	case c.cfg.DataFolder != "":
-		finding = initialFromFolder
+		finding = initialFromFolder + initialIfRandom
 	}
-	finding += ". The trial has changed " + listTensors(slices.Concat(shared, frozen))
+	finding += ". Half of the data gives other values of " + listTensors(slices.Concat(shared, frozen))
 
 	c.report.Doubts = append(c.report.Doubts, initialDiffers)
 	if c.bundle.Values == "" || frozen != nil {

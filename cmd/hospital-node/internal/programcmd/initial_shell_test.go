@@ -106,7 +106,7 @@ func TestPatientsInFrozenValuesAreAlwaysRefused(t *testing.T) {
 			require.NoError(t, refusal)
 			refusal = r.Refusal
 		}
-		if got := fmt.Sprint(refusal); !strings.Contains(got, blamed) || !strings.HasSuffix(got, "The trial has changed f") {
+		if got := fmt.Sprint(refusal); !strings.Contains(got, blamed) || !strings.HasSuffix(got, "gives other values of f") {
 			t.Errorf("%+v: got %s, want a refusal that names f", c, got)
 		}
 	}

@@ -36,6 +36,7 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 		"many of them":        {"labs.csv", "", "np.random.default_rng().choice(x, 10_000) / 7", "error: the untrained model depends"},
 		"the first example":   {"labs.csv", "", "x[0] / 7", "Warning: the untrained model depends"},
 		"an unseeded split":   {"labs.csv", "g = np.random.default_rng(); g.permutation(np.unique(x))", "g.normal(size=2)", ""},
+		"unseeded noise":      {"labs.csv", "g = np.random.default_rng(); g.normal(np.unique(x))", "g.normal(size=2)", ""},
 		"no way to pin it":    {"labs.csv", "", "x[np.random.RandomState().choice(40, 9)] / 7", "Warning: The untrained model came out"},
 		"a failing trial":     {"labs.csv", "assert len(np.unique(x[:, 0])) == 40", "x[:4]", "has a run of values"},
 		"nothing to vary":     {"labs.own", "", "np.ones(2)", "goes to all members unchecked"},
@@ -153,7 +154,7 @@ for task in consilium.rounds([("head", np.zeros(2, "f4")), ("%s", np.resize(%s, 
 		isLocal                     bool
 		want                        string
 	}{
-		{"", "w", "vectors", "{}", false, "declare that file public with --file. The trial has changed w"},
+		{"", "w", "vectors", "{}", false, "public with --file" + initialIfRandom + ". Half of the data gives other values of w"},
 		{"data/vectors.txt", "w", "vectors", "{}", false, declared},
 		{"sample/vectors.txt", "w", "vectors", frozen, false, declared},
 		{"sample", "w", "vectors", "{}", false, refused},

@@ -59,6 +59,12 @@ def largest_gap(found: Any, pooled: Any, noisy: Any, untrained: Any) -> tuple[fl
     return max(gaps)
 
 
+def is_tie(epoch: int, pooled: Any) -> bool:
+    """Whether that is another epoch than the pooled training's best one, and has the same accuracy there."""
+    accuracies = dict(enumerate(pooled["history"].get("accuracy", []), 1))
+    return epoch != pooled["best_epoch"] and epoch in accuracies and accuracies[epoch] == accuracies.get(pooled["best_epoch"])
+
+
 def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: str, aucs: dict[str, float]) -> tuple[str, str]:
     """The verdict, and its detail. said is all that the author was told, and result the file that the script has saved, or ""."""
     def matching(key: str) -> list[str]:
@@ -97,7 +103,10 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: 
         return "warned", f"{matching('cause')[0]}: {detail}"
     if CLIPPED in said:
         return "warned", f"clipped: {detail}"
-    return ("excused", next(iter(limits))) if (limits := traits.having("limit", names)) else ("silent", detail)
+    limits = traits.having("limit", names)
+    if not is_tie(torch.load(result)["best_epoch"], pooled):
+        limits.pop("best accuracy", None)
+    return ("excused", next(iter(limits))) if limits else ("silent", detail)
 
 
 def main() -> None:

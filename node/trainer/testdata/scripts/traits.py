@@ -165,7 +165,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "smoothed weights": loss(f"nn.CrossEntropyLoss({WEIGHTS}, label_smoothing=0.2)", cause=MEAN),
         "functional smoothing": loss(f"lambda out, y: F.cross_entropy(out, y, {WEIGHTS}, label_smoothing=0.2)", cause=MEAN),
         "nll": loss(f"nn.NLLLoss({WEIGHTS})", ending=".log_softmax(1)", cause=MEAN),
-        "sum": loss("nn.CrossEntropyLoss(reduction='sum')", slower=100, cause=MEAN),
+        "sum": loss("nn.CrossEntropyLoss(reduction='sum')", slower=100, cause=MEAN, sizes=[36, 120, 60]),  # among equals, Adam cancels it
         "focal": loss(f"def criterion(out, y):\n    each = F.cross_entropy(out, y, {WEIGHTS}, reduction='none')\n"
                       "    return ((1 - (-each).exp())**2 * each).mean()"),
         "soft labels": loss("nn.CrossEntropyLoss()", target="soft", has_classes=False),
@@ -260,7 +260,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "workers": dict(batches="return DataLoader(TensorDataset(x, y), len(x), num_workers=1)")},
     "selection": {
         "last": {}, "best loss": dict(keywords=", best='loss'", epochs=14), "patience": dict(keywords=", patience=2", epochs=14),
-        "best accuracy": dict(keywords=", best='accuracy'", needs_classes=True, epochs=14),
+        "best accuracy": dict(keywords=", best='accuracy'", needs_classes=True, epochs=14, limit="rounding decides between equal accuracies"),
         "best auc": dict(keywords=", best='auc'", needs_classes=True, epochs=14),
         "patient auc": dict(keywords=", best='auc', patience=3", needs_classes=True, epochs=20),
         "own metric": dict(keywords=", measure=measure, best='largest spread'", metric="spread=model(x).abs().mean()"),
