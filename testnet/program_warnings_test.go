@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"fmt"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -28,8 +29,14 @@ consilium.fit(torch.nn.Linear(2, 1), examples(160 if number == 1 else 20), test=
 
 	o := TrainOptions{Cohort: NoTables(3), Command: []string{python, script}, Rounds: 3}
 	o.Program.Batch = 32
-	r, err := Train(t.Context(), o, quietOptions())
+	var log strings.Builder
+	options := quietOptions()
+	options.Logger = slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	r, err := Train(t.Context(), o, options)
 	require.NoError(t, err)
+	if strings.Contains(log.String(), "a batch has") {
+		t.Errorf("the nodes repeat the size of the batch in their logs:\n%s", &log)
+	}
 
 	text := r.Training[0].Text()
 	for _, want := range []string{
