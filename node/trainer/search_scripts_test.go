@@ -69,6 +69,7 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"ramp by counter", "warned"},
 		{"first batch", "warned"},
 		{"listed twice", "warned"},
+		{"shifted,running mean first", "warned"},
 		{"logged rate,steps", "equal"},
 		{"weighted by rate,by group", "equal"},
 		{"rate of zero,cosine,patience", "equal"},

@@ -1,5 +1,6 @@
 """Seeds the random numbers of Python, NumPy and PyTorch."""
-import functools, hashlib, itertools, os, random, sys
+import functools, hashlib, itertools, os, random, sys, traceback
+from collections import Counter
 from collections.abc import Iterator
 from typing import Any
 
@@ -81,14 +82,15 @@ def _reseed_after(owner: Any, name: str, seeds: Iterator[int]) -> None:
 
 
 def _pinned_generator() -> Any:
-    """Returns a stand-in for a generator without a seed, which is seeded again after each draw, since its size may depend on the
-    number of patients."""
-    seeds = itertools.count(1)
+    """Returns a stand-in for a generator without a seed. Each draw is seeded by its place in the program and by the number of earlier
+    draws at that place, so that the weights do not depend on how much was drawn for the patients."""
+    draws: Counter[tuple[int, ...]] = Counter()
 
     def draw(generator: Any, name: str, *args: Any, **kwargs: Any) -> Any:
-        result = getattr(np.random.Generator, name)(generator, *args, **kwargs)
-        generator.bit_generator.state = np.random.PCG64(next(seeds)).state
-        return result
+        place = tuple(line or 0 for _, line in traceback.walk_stack(sys._getframe()))
+        draws[place] += 1
+        generator.bit_generator.state = np.random.PCG64([draws[place], *place]).state
+        return getattr(np.random.Generator, name)(generator, *args, **kwargs)
 
     names = {name for name in vars(np.random.Generator) if not name.startswith("_")} - {"bit_generator", "spawn"}
     methods = {name: functools.partialmethod(draw, name) for name in names}

@@ -37,6 +37,7 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 		"the first example":   {"labs.csv", "", "x[0] / 7", "Warning: the untrained model depends"},
 		"an unseeded split":   {"labs.csv", "g = np.random.default_rng(); g.permutation(np.unique(x))", "g.normal(size=2)", ""},
 		"unseeded noise":      {"labs.csv", "g = np.random.default_rng(); g.normal(np.unique(x))", "g.normal(size=2)", ""},
+		"noise for each row":  {"labs.csv", "g = np.random.default_rng(); [g.normal() for _ in np.unique(x)]", "g.normal(size=2)", ""},
 		"no way to pin it":    {"labs.csv", "", "x[np.random.RandomState().choice(40, 9)] / 7", "Warning: The untrained model came out"},
 		"a failing trial":     {"labs.csv", "assert len(np.unique(x[:, 0])) == 40", "x[:4]", "has a run of values"},
 		"nothing to vary":     {"labs.own", "", "np.ones(2)", "goes to all members unchecked"},

@@ -142,6 +142,8 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
                                cause="integers"),
         "running mean": dict(layer="self.register_buffer('centre', torch.zeros(8))", cause=BUFFERS,
                              apply="centred = h - self.centre\nif self.training:\n    self.centre.lerp_(h.detach().mean(0).to(self.centre), 0.2)\nh = centred"),
+        "running mean first": dict(layer="self.register_buffer('centre', torch.zeros(8))", cause=f"{MEAN}|{MIXES}|{BUFFERS}",
+                                   apply="if self.training:\n    self.centre.lerp_(h.detach().mean(0).to(self.centre), 0.2)\nh = h - self.centre"),
         "running maximum": dict(layer="self.register_buffer('peak', torch.full((8,), 0.3))", cause=BUFFERS,
                                 apply="scaled = h / self.peak.clone()\nif self.training:\n"
                                       "    self.peak.copy_(torch.maximum(self.peak, h.detach().abs().amax(0)))\nh = scaled"),
