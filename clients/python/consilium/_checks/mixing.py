@@ -1,7 +1,12 @@
 """Tells a model that mixes the patients of a batch from a loss that does."""
+import contextlib
+from collections.abc import Callable
+from typing import Optional
+
 import torch
 
 from .._fit.learner import Learner
+from .._model import state
 from .._model.calls import Call, recording
 from .._node import findings
 
@@ -12,32 +17,38 @@ MIXES_EXAMPLES = findings.differs(
 MAX_EXAMPLES = 7
 
 
-def mixes_examples(learner: Learner, indices: list[int], precision: float) -> bool:
-    """Whether some examples' outputs change by more than the relative precision when the other examples are replaced."""
+def mixes_examples(learner: Learner, indices: list[int], precision: float, keeps_buffers: bool) -> bool:
+    """Whether some examples' outputs change by more than the relative precision when the other examples are replaced. With
+    keeps_buffers, every pass starts from the same buffers."""
     # The batch's dimension is recognised by its size, which another dimension can share for only one of two sizes.
     size = min(len(indices), MAX_EXAMPLES)
     try:
-        return size > 2 and all(_mixes_batch(learner, indices[:count], precision) for count in (size - 1, size))
+        return size > 2 and all(_mixes_batch(learner, indices[:count], precision, keeps_buffers) for count in (size - 1, size))
     except Exception:  # the model does not accept such a batch
         return False
 
 
-def _mixes_batch(learner: Learner, indices: list[int], precision: float) -> bool:
+def _mixes_batch(learner: Learner, indices: list[int], precision: float, keeps_buffers: bool) -> bool:
     batch = learner.learn.load(indices, 0)
     with recording(learner.model) as calls:
         learner.loss(batch, len(indices))
 
     # A recurrent layer passes values on in one direction only, so each half is kept once.
     first_half = torch.arange(len(indices)) < len(indices) // 2
-    return any(_depends_on_others(call, kept, precision) for call in calls for kept in (first_half, ~first_half))
+    restored = learner.model if keeps_buffers else None
+    return any(_depends_on_others(call, kept, precision, restored) for call in calls for kept in (first_half, ~first_half))
 
 
-def _depends_on_others(call: Call, kept: torch.Tensor, precision: float) -> bool:
+def _depends_on_others(call: Call, kept: torch.Tensor, precision: float, restored: Optional[torch.nn.Module]) -> bool:
+    def replay(alter: Callable[[torch.Tensor], torch.Tensor] = lambda x: x) -> list[torch.Tensor]:
+        with contextlib.nullcontext() if restored is None else state.unchanged(restored):
+            return call.replay(alter)
+
     size = len(kept)
     rows = torch.where(kept, torch.arange(size), kept.nonzero()[0])
-    altered = call.replay(lambda x: x[rows] if x.shape[:1] == (size,) else x)
+    altered = replay(lambda x: x[rows] if x.shape[:1] == (size,) else x)
 
-    for before, again, after in zip(call.replay(), call.replay(), altered):
+    for before, again, after in zip(replay(), replay(), altered):
         if before.shape[:1] != (size,) or before.shape == (size, size):  # a matrix of pairs belongs to a contrastive loss
             continue
         noise = (before - again).norm()  # of an output that is drawn at random
