@@ -37,6 +37,13 @@ def run_pooled(folder: pathlib.Path, script: str, **changes: Any) -> Any:
     return torch.load("result.pt")
 
 
+def run_noisy(folder: pathlib.Path, script: str, pooled: Any, aucs: dict[str, float]) -> Any:
+    """Of two pooled runs with opposite noise, the one that ends further from pooled. Where a gradient is zero but for rounding, an L1
+    penalty amplifies its sign, and one run may have the signs of the rounding by chance."""
+    runs = [run_pooled(folder, script, aucs=aucs, noise=noise) for noise in (NOISE, -NOISE)]
+    return max(runs, key=lambda run: sum(distance(run["tensors"][name], value) for name, value in pooled["tensors"].items()))
+
+
 def distance(a: Any, b: Any) -> float:
     return float((a.to(torch.cdouble) - b.to(torch.cdouble)).detach().abs().norm().nan_to_num(1e9)) if a.shape == b.shape else 1e9
 
@@ -72,7 +79,8 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: 
 
     script = traits.write(seed, names)
     try:
-        pooled, noisy = run_pooled(folder, script, aucs=aucs), run_pooled(folder, script, aucs=aucs, noise=NOISE)
+        pooled = run_pooled(folder, script, aucs=aucs)
+        noisy = run_noisy(folder, script, pooled, aucs)
         untrained = run_pooled(folder, script, epochs=0)
     except Exception as error:
         return "invalid", f"plain PyTorch raises {type(error).__name__}: {str(error)[:100]!r}"
