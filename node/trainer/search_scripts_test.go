@@ -84,9 +84,17 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		}
 	}
 
-	// Few seeds let a running mean cross the hinge between two passes of the check.
-	if j := s.play(771213, []string{"running mean", "margin"}); j.Verdict != "equal" {
-		t.Errorf("%v, want equal\n%s", j, j.said)
+	// These bugs show with few seeds only.
+	for _, c := range []struct {
+		seed            uint64
+		traits, verdict string
+	}{
+		{771213, "running mean,margin", "equal"},                    // the mean crosses the hinge between two passes of the check
+		{552261, "skewed,one without labels,mask,singly", "warned"}, // the first example that the check reads has no label
+	} {
+		if j := s.play(c.seed, strings.Split(c.traits, ",")); j.Verdict != c.verdict {
+			t.Errorf("%v, want %s\n%s", j, c.verdict, j.said)
+		}
 	}
 }
 
