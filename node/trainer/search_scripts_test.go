@@ -91,6 +91,8 @@ func TestScriptsThatWereWrong(t *testing.T) {
 	}{
 		{771213, "running mean,margin", "equal"},                    // the mean crosses the hinge between two passes of the check
 		{552261, "skewed,one without labels,mask,singly", "warned"}, // the first example that the check reads has no label
+		{338168, "new spectral_norm,in fours", "warned"},            // the power iteration has converged before the check
+		{338002, "sparse,tight", "equal"},                           // the oracle has to clip a sparse gradient
 	} {
 		if j := s.play(c.seed, strings.Split(c.traits, ",")); j.Verdict != c.verdict {
 			t.Errorf("%v, want %s\n%s", j, c.verdict, j.said)
@@ -183,7 +185,7 @@ func (s *scriptSearch) play(seed uint64, traits []string) (j judgement) {
 
 	traits = j.Traits
 	j.said = trainer.Last(r.log.Name(), 1000)
-	ask(map[string]any{"said": j.said, "result": result, "aucs": r.aucs})
+	ask(map[string]any{"said": j.said, "result": result, "aucs": r.aucs, "votes": r.votes})
 	return j
 }
 
@@ -203,6 +205,7 @@ type rehearsal struct {
 	folder string
 	log    *trainer.Log    // gets all that the author would read
 	aucs   map[int]float64 // by round
+	votes  int             // on the best model
 }
 
 func (r *rehearsal) config(ward string, number int, keep string) trainer.Config {
@@ -254,6 +257,7 @@ func (r *rehearsal) run(b *trainer.Bundle, wards []string) error {
 
 func (r *rehearsal) note(report curve.Report) {
 	fmt.Fprintln(r.log, strings.Join(report.Warnings, "\n"))
+	r.votes = report.Votes
 	for _, point := range report.Points {
 		if auc, has := point.Metrics["auc"]; has {
 			r.aucs[point.Round] = auc

@@ -11,7 +11,7 @@ from .pooling import DIFFERS, tolerance_of
 from .weights import list_names
 
 MAX_EXACT = 2**24  # of the integers in the float32 of a frame
-GROWTH = 4  # a factor of the weights, at which a running maximum moves
+GROWTH = 4  # the mean factor of the weights, at which a running maximum moves
 
 
 def find_faults(learner: Learner, indices: list[int], has_micro_batches: bool) -> list[str]:
@@ -25,9 +25,9 @@ def find_faults(learner: Learner, indices: list[int], has_micro_batches: bool) -
             "and give it the same values at every hospital."))
 
     unlike: list[str] = []
-    for factor in (1, GROWTH) if buffers and len(indices) > 1 else ():
+    for is_grown in (False, True) if buffers and len(indices) > 1 else ():
         with contextlib.suppress(Exception):  # pooling.py reports a batch that fails
-            unlike = unlike or _compare_with_parts(learner, indices, factor, has_micro_batches)
+            unlike = unlike or _compare_with_parts(learner, indices, is_grown, has_micro_batches)
     if unlike:
         faults.append(findings.differs(
             f"The step changes buffers for each micro-batch, and the nodes average them over the hospitals, {DIFFERS}: "
@@ -42,15 +42,22 @@ def _buffers(learner: Learner) -> dict[str, torch.Tensor]:
             if learner.kinds.get(name) == "statistic" and id(value) not in scripted}
 
 
-def _compare_with_parts(learner: Learner, indices: list[int], factor: float, has_micro_batches: bool) -> list[str]:
+def _grow_weights(learner: Learner) -> None:
+    """Each weight gets its own factor, since a common one would leave the converged power iteration of a spectral norm at rest."""
+    generator = torch.Generator().manual_seed(0)
+    for value in learner.parameters():
+        value.data.mul_((GROWTH * (0.5 + torch.rand(value.shape, generator=generator))).to(value.device))
+
+
+def _compare_with_parts(learner: Learner, indices: list[int], is_grown: bool, has_micro_batches: bool) -> list[str]:
     """The buffers that are not the same after a whole batch as after two hospitals, or two micro-batches, with a half each."""
     def copies() -> dict[str, torch.Tensor]:
         return {name: value.double().clone() for name, value in _buffers(learner).items()}
 
     def after(*batches: list[int], seed: int = 0) -> dict[str, torch.Tensor]:
         with state.unchanged(learner.model):
-            for value in learner.parameters():
-                value.data.mul_(factor)
+            if is_grown:
+                _grow_weights(learner)
             steady_mode(learner)  # in which BatchNorm, which has its own check, changes nothing
             for part in batches:
                 batch = learner.learn.load(part, 0, hook_seed=0)

@@ -72,7 +72,7 @@ def is_tie(epoch: int, pooled: Any) -> bool:
     return epoch != pooled["best_epoch"] and epoch in accuracies and accuracies[epoch] == accuracies.get(pooled["best_epoch"])
 
 
-def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: str, aucs: dict[str, float]) -> tuple[str, str]:
+def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: str, aucs: dict[str, float], votes: int) -> tuple[str, str]:
     """The verdict, and its detail. said is all that the author was told, and result the file that the script has saved, or ""."""
     def matching(key: str) -> list[str]:
         return [name for name, pattern in traits.having(key, names).items() if re.search(pattern, said)]
@@ -112,8 +112,11 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: 
     if CLIPPED in said:
         return "warned", f"clipped: {detail}"
     limits = traits.having("limit", names)
-    if not is_tie(torch.load(result)["best_epoch"], pooled):
+    chosen = torch.load(result)["best_epoch"]
+    if not is_tie(chosen, pooled):
         limits.pop("best accuracy", None)
+    if not votes or chosen == pooled["best_epoch"]:
+        limits.pop("counted metric", None)
     return ("excused", next(iter(limits))) if limits else ("silent", detail)
 
 

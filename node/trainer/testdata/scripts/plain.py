@@ -56,6 +56,9 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
             if noise and p.grad is not None and not p.grad.is_sparse:
                 p.grad += (p.grad != 0) * noise * (0.03 + p.grad.abs().mean()) * torch.randn(p.shape, generator=jitter)
         if max_grad_norm:
+            for p in parameters:
+                if p.grad is not None and p.grad.is_sparse:  # which clip_grad_norm_ of PyTorch 1.13 leaves as it is
+                    p.grad = p.grad.to_dense()
             torch.nn.utils.clip_grad_norm_(parameters, max_grad_norm)
         optimizer.step()
 

@@ -266,7 +266,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "best auc": dict(keywords=", best='auc'", needs_classes=True, epochs=14),
         "patient auc": dict(keywords=", best='auc', patience=3", needs_classes=True, epochs=20),
         "own metric": dict(keywords=", measure=measure, best='largest spread'", metric="spread=model(x).abs().mean()"),
-        "counted metric": dict(keywords=", measure=measure, best='least size'",
+        "counted metric": dict(keywords=", measure=measure, best='least size'", limit="the hospitals may choose the best epoch by a vote",
                                metric="size=((s := model(x).reshape(len(x), -1)[:, 0].abs())[s > 0.1].mean(), (s > 0.1).sum())")},
     "micro_batch": {"at once": {}, "singly": dict(keywords=", micro_batch=1"), "in fours": dict(keywords=", micro_batch=4"),
                     "in parts": dict(keywords=", micro_batch=25")},
