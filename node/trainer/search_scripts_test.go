@@ -89,10 +89,11 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		seed            uint64
 		traits, verdict string
 	}{
-		{771213, "running mean,margin", "equal"},                    // the mean crosses the hinge between two passes of the check
-		{552261, "skewed,one without labels,mask,singly", "warned"}, // the first example that the check reads has no label
-		{338168, "new spectral_norm,in fours", "warned"},            // the power iteration has converged before the check
-		{338002, "sparse,tight", "equal"},                           // the oracle has to clip a sparse gradient
+		{771213, "running mean,margin", "equal"},                      // the mean crosses the hinge between two passes of the check
+		{552261, "skewed,one without labels,mask,singly", "warned"},   // the first example that the check reads has no label
+		{338168, "new spectral_norm,in fours", "warned"},              // the power iteration has converged before the check
+		{338002, "sparse,tight", "equal"},                             // the oracle has to clip a sparse gradient
+		{115213, "by frequency,called twice,class weights", "warned"}, // the embedding's gradient is tiny beside the others
 	} {
 		if j := s.play(c.seed, strings.Split(c.traits, ",")); j.Verdict != c.verdict {
 			t.Errorf("%v, want %s\n%s", j, c.verdict, j.said)

@@ -107,7 +107,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "complex": dict(body="self.body = nn.Parameter(torch.randn(6, 5, dtype=torch.cfloat) / 3)",
                         embed="h = torch.fft.irfft(x.to(self.body.dtype) @ self.body)", refusal="complex"),
         "padding_idx": embedding("padding_idx=0"), "sparse": embedding("sparse=True"),
-        "max_norm": embedding("max_norm=2.0", cause=CHANGES, refusal=FROZEN), "by frequency": embedding("scale_grad_by_freq=True", cause=MEAN),
+        "max_norm": embedding("max_norm=2.0", cause=CHANGES, refusal=FROZEN), "by frequency": embedding("scale_grad_by_freq=True", cause="counts the words"),
         "bag": dict(TOKENS, body="self.body = nn.EmbeddingBag(12, 8, mode='max', padding_idx=0)"),
         "lstm": recurrent("nn.LSTM(8, 4, batch_first=True, bidirectional=True)", "h = self.body(self.words(x))[0].mean(1)"),
         "gru": recurrent("nn.GRU(8, 8, 2, batch_first=True)", "h = self.body(self.words(x))[1][-1]"),
