@@ -46,6 +46,9 @@ DIFFERENT = {
     "a hook that clips later": ("hook clips.*1.bias", "model[1].bias.register_hook(lambda g: g.clamp(-500, 500))", ""),
     "listed twice": ("more than once.*1.bias", "optimizer.param_groups[0]['params'].append(model[1].bias)", ""),
     "class weights, singly": (NO_MEAN, WEIGHTED, "loss = loss / 2", ", micro_batch=1"),
+    "a step that takes only a sorted pair": (NO_MEAN, "loader = data.DataLoader(data.TensorDataset(X, 9 - 9 * Y), 60)\n"
+                                             "criterion = nn.CrossEntropyLoss(ignore_index=9, reduction='sum')",
+                                             "assert batch[1].diff().ge(0).all()\nloss = loss / 2", ", micro_batch=1"),
     "rare events": (NO_MEAN, WEIGHTED + RARE, "loss = loss / 2"),
 }
 
@@ -62,6 +65,9 @@ SOUND = {
     "large integers that are exact": ("model.register_buffer('keys', torch.tensor([2**30]))", ""),
     "a mean, singly": ("", "loss = loss / 2", ", micro_batch=1"),
     "a step for one example": ("", "loss = criterion(out[:1], batch[1][:1])", ", micro_batch=1"),
+    "unequal bags, few with a label": ("bags = [(X[i].repeat(1 + i % 3, 1), Y[i] if i % 6 == 0 else torch.tensor(-100)) for i in range(60)]\n"
+                                       "loader = data.DataLoader(bags, 1)\nmodel.register_forward_hook(lambda _, __, out: out.mean(1))\n"
+                                       "criterion = nn.CrossEntropyLoss(reduction='sum')", "", ", micro_batch=1"),
     "a collate that drops examples": ("loader = data.DataLoader([(X[i], Y[i]) if i != 58 else None for i in range(60)], 16, "
                                       "collate_fn=lambda items: data.default_collate([item for item in items if item]))", "", ", micro_batch=8"),
     "class weights in batches of one": (WEIGHTED + "\nloader = data.DataLoader(DATA, 1)", "loss = loss / 2"),
@@ -83,6 +89,10 @@ class Findings(unittest.TestCase):
         for name, (pattern, *lines) in DIFFERENT.items():
             with self.subTest(name):
                 self.assertEqual([fault for fault in stepping(*lines, as_0_16=True) if re.search(pattern, fault)], [])
+
+    def test_a_step_for_one_example_is_told_only_of_its_moving_buffer(self):
+        (fault,) = stepping(RUNNING, "loss = criterion(out[:1] - model.seen.clone(), batch[1][:1])\n" + MEAN, ", micro_batch=1")
+        self.assertIn(BUFFERS, fault)
 
     def test_two_large_examples_are_never_in_memory_with_a_micro_batch_of_one(self):
         large = "loader = data.DataLoader([(X[i], Y[i], torch.zeros(1).expand(2**20)) for i in range(12)], 12)"

@@ -57,7 +57,7 @@ def _has_accelerator(module: Any) -> bool:
 
 
 def _prepare_trial(module: Any) -> Any:
-    """Returns torch. If a trial asks for that, its manual_seed adds 1 to every seed, or each new layer and each permutation reseeds."""
+    """Returns torch. If a trial asks for that, its manual_seed adds 1 to every seed, or layers, permutations and weights reseed."""
     if SHIFTED == "all":
         manual_seed = module.manual_seed
         module.manual_seed = module.random.manual_seed = lambda seed: manual_seed(int(seed) + 1)
@@ -66,6 +66,8 @@ def _prepare_trial(module: Any) -> Any:
         _reseed_after(module.nn.Module, "__init__", itertools.repeat(0))  # a Dataset may make a layer for each example
         _reseed_after(module.utils.data.dataset, "randperm", itertools.count(1))  # as random_split has imported it
         _reseed_after(module, "randperm", itertools.count(1))
+        for name in "normal_", "uniform_":  # by which torch.nn.init draws
+            _reseed_before(module.Tensor, name)
     return module
 
 
@@ -81,15 +83,31 @@ def _reseed_after(owner: Any, name: str, seeds: Iterator[int]) -> None:
     setattr(owner, name, reseeding)
 
 
+def _reseed_before(owner: Any, name: str) -> None:
+    method = getattr(owner, name)
+    draws: Counter[tuple[int, ...]] = Counter()
+
+    def reseeding(*args: Any, **kwargs: Any) -> Any:
+        seed(hash(_count_draw(draws)) % 2**32)
+        return method(*args, **kwargs)
+
+    setattr(owner, name, reseeding)
+
+
+def _count_draw(draws: Counter[tuple[int, ...]]) -> tuple[int, ...]:
+    """The number of a draw among those at its place in the program, and that place. Seeded by these, the weights do not depend on how much
+    was drawn for the patients."""
+    place = tuple(line or 0 for _, line in traceback.walk_stack(sys._getframe()))
+    draws[place] += 1
+    return draws[place], *place
+
+
 def _pinned_generator() -> Any:
-    """Returns a stand-in for a generator without a seed. Each draw is seeded by its place in the program and by the number of earlier
-    draws at that place, so that the weights do not depend on how much was drawn for the patients."""
+    """Returns a stand-in for a generator without a seed."""
     draws: Counter[tuple[int, ...]] = Counter()
 
     def draw(generator: Any, name: str, *args: Any, **kwargs: Any) -> Any:
-        place = tuple(line or 0 for _, line in traceback.walk_stack(sys._getframe()))
-        draws[place] += 1
-        generator.bit_generator.state = np.random.PCG64([draws[place], *place]).state
+        generator.bit_generator.state = np.random.PCG64(_count_draw(draws)).state
         return getattr(np.random.Generator, name)(generator, *args, **kwargs)
 
     names = {name for name in vars(np.random.Generator) if not name.startswith("_")} - {"bit_generator", "spawn"}
