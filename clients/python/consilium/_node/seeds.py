@@ -67,7 +67,7 @@ def _prepare_trial(module: Any) -> Any:
         _reseed_after(module.utils.data.dataset, "randperm", itertools.count(1))  # as random_split has imported it
         _reseed_after(module, "randperm", itertools.count(1))
         for name in "normal_", "uniform_":  # by which torch.nn.init draws
-            _reseed_before(module.Tensor, name)
+            _pin_draws(module, name)
     return module
 
 
@@ -83,15 +83,20 @@ def _reseed_after(owner: Any, name: str, seeds: Iterator[int]) -> None:
     setattr(owner, name, reseeding)
 
 
-def _reseed_before(owner: Any, name: str) -> None:
-    method = getattr(owner, name)
+def _pin_draws(module: Any, name: str) -> None:
+    """Seeds each call of a tensor's method. The generator is restored afterwards, since a program may call it once for each patient."""
+    method = getattr(module.Tensor, name)
     draws: Counter[tuple[int, ...]] = Counter()
 
-    def reseeding(*args: Any, **kwargs: Any) -> Any:
-        seed(hash(_count_draw(draws)) % 2**32)
-        return method(*args, **kwargs)
+    def draw(*args: Any, **kwargs: Any) -> Any:
+        state = module.get_rng_state()
+        module.default_generator.manual_seed(hash(_count_draw(draws)) % 2**32)
+        try:
+            return method(*args, **kwargs)
+        finally:
+            module.set_rng_state(state)
 
-    setattr(owner, name, reseeding)
+    setattr(module.Tensor, name, draw)
 
 
 def _count_draw(draws: Counter[tuple[int, ...]]) -> tuple[int, ...]:

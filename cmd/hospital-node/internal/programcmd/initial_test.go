@@ -120,6 +120,7 @@ for task in consilium.rounds(model.state_dict().items()):
 	for line, isRefused := range map[string]bool{
 		"torch.utils.data.random_split(x, [len(x)]); torch.nn.init.normal_(model[1].weight)": false,
 		"torch.randn_like(x); torch.nn.init.xavier_uniform_(model[1].weight)":                false,
+		"[torch.empty(4).normal_() for _ in x]; model[1].bias.data = torch.rand(1)":          false,
 		"model[0].weight.data[0] = train[0][0] / 7":                                          true,
 	} {
 		t.Chdir(t.TempDir())
