@@ -88,7 +88,8 @@ for n in bern aachen chur; do echo 'archives = ["/srv/archive"]' >>"${home[$n]}/
 for n in aachen chur; do eventually at $n study approve early --folder /srv/exports/$n; done
 names_archive() { at bern study list early | tr -s ' \n' ' ' | grep 'whole archive /srv/archive'; }
 eventually names_archive
-at bern study approve early >/dev/null 2>&1
+! refusal=$(at bern study approve early 2>&1) && grep -q /srv/archive <<<"$refusal" || fail "an archive that was not shown is approved"
+at bern study approve early >/dev/null 2>&1 || fail "the repeated approval is refused too"
 at bern study watch early --timeout 3m >/dev/null 2>&1 || fail "a second approval does not admit the archive"
 
 approve in-place 'in_place = true' /srv/archive
