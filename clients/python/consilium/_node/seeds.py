@@ -1,5 +1,5 @@
 """Seeds the random numbers of Python, NumPy and PyTorch."""
-import functools, hashlib, itertools, os, random, sys, traceback
+import contextlib, functools, hashlib, itertools, os, random, sys, traceback
 from collections import Counter
 from collections.abc import Iterator
 from typing import Any
@@ -67,7 +67,11 @@ def _prepare_trial(module: Any) -> Any:
         _reseed_after(module.utils.data.dataset, "randperm", itertools.count(1))  # as random_split has imported it
         _reseed_after(module, "randperm", itertools.count(1))
         for name in "normal_", "uniform_":  # by which torch.nn.init draws
-            _pin_draws(module, name)
+            _pin_draws(module, module.Tensor, name)
+        for name in "rand", "randn", "rand_like", "randn_like", "normal":
+            _pin_draws(module, module, name)
+            with contextlib.suppress(AttributeError):  # a private function, without which TorchScript would compile the wrapper
+                module.jit._builtins._register_builtin(getattr(module, name), f"aten::{name}")
     return module
 
 
@@ -83,20 +87,20 @@ def _reseed_after(owner: Any, name: str, seeds: Iterator[int]) -> None:
     setattr(owner, name, reseeding)
 
 
-def _pin_draws(module: Any, name: str) -> None:
-    """Seeds each call of a tensor's method. The generator is restored afterwards, since a program may call it once for each patient."""
-    method = getattr(module.Tensor, name)
+def _pin_draws(module: Any, owner: Any, name: str) -> None:
+    """Seeds each call of a function of torch. The generator is restored afterwards, since a program may call it once for each patient."""
+    function = getattr(owner, name)
     draws: Counter[tuple[int, ...]] = Counter()
 
     def draw(*args: Any, **kwargs: Any) -> Any:
         state = module.get_rng_state()
         module.default_generator.manual_seed(hash(_count_draw(draws)) % 2**32)
         try:
-            return method(*args, **kwargs)
+            return function(*args, **kwargs)
         finally:
             module.set_rng_state(state)
 
-    setattr(module.Tensor, name, draw)
+    setattr(owner, name, draw)
 
 
 def _count_draw(draws: Counter[tuple[int, ...]]) -> tuple[int, ...]:

@@ -121,6 +121,9 @@ for task in consilium.rounds(model.state_dict().items()):
 		"torch.utils.data.random_split(x, [len(x)]); torch.nn.init.normal_(model[1].weight)": false,
 		"torch.randn_like(x); torch.nn.init.xavier_uniform_(model[1].weight)":                false,
 		"[torch.empty(4).normal_() for _ in x]; model[1].bias.data = torch.rand(1)":          false,
+		"torch.randn_like(x); model[1].bias.data = torch.randn(1)":                           false,
+		"@torch.jit.script\ndef noisy(x):\n    return x + torch.randn_like(x)":               false,
+		"model[0].weight.data[0] = x[torch.rand(len(x)).argmax()] / 7":                       true,
 		"model[0].weight.data[0] = train[0][0] / 7":                                          true,
 	} {
 		t.Chdir(t.TempDir())
