@@ -16,11 +16,11 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/node/evidence"
-	"consilium/internal/node/health"
+	"consilium/node/disk"
+	"consilium/node/health"
 	"consilium/node/identity"
-	"consilium/node/internal/disk"
 	"consilium/node/roster"
+	"consilium/node/store/evidence"
 	"consilium/protocol"
 )
 

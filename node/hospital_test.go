@@ -18,8 +18,8 @@ import (
 	"consilium/internal/test/await"
 	"consilium/node"
 	"consilium/node/bulk"
+	"consilium/node/mpc"
 	"consilium/node/nodetest"
-	"consilium/node/programs"
 	"consilium/node/store"
 )
 
@@ -45,7 +45,7 @@ func TestGaterRefusesNonMember(t *testing.T) {
 	parts, err := store.OpenParts(filepath.Join(h.Home, "parts"))
 	require.NoError(t, err)
 	bulk.New(h, parts)
-	defer programs.New(h).Close()
+	defer mpc.New(h).Close()
 	h.Host.SetStreamHandler("/test/echo", func(s network.Stream) { _, _ = io.Copy(s, s); s.Close() })
 	require.NoError(t, h.Listen())
 	stranger, err := libp2p.New(libp2p.NoListenAddrs, libp2p.DisableMetrics())

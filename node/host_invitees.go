@@ -15,7 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	"github.com/multiformats/go-multiaddr"
 
-	"consilium/internal/node/lobbyhost"
+	"consilium/node/lobbyhost"
 )
 
 // JoinProtocol carries invitations and new rosters. It is the only protocol open to guests, the peers that hold an invitation and

@@ -16,9 +16,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
-	"consilium/internal/node/health"
 	"consilium/node/backup"
-	"consilium/node/internal/disk"
+	"consilium/node/disk"
+	"consilium/node/health"
 	"consilium/protocol"
 )
 

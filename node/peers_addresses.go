@@ -19,9 +19,9 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node/frame"
 	"consilium/node/identity"
-	"consilium/node/internal/addrbook"
-	"consilium/node/internal/streams"
 	"consilium/node/roster"
+	"consilium/node/roster/addrbook"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

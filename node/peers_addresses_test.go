@@ -14,9 +14,9 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/frame"
-	"consilium/node/internal/addrbook"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
+	"consilium/node/roster/addrbook"
 )
 
 // TestAddressAnnouncementsAreForwarded: hospital 1 learns the address of each other hospital, and passes it on. The others can then connect

@@ -3,8 +3,8 @@ package node
 import (
 	"fmt"
 
-	"consilium/node/internal/addrbook"
 	"consilium/node/roster"
+	"consilium/node/roster/addrbook"
 	"consilium/protocol"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/internal/addrbook"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
+	"consilium/node/roster/addrbook"
 )
 
 // TestPastedAnnouncementIsVerified: a pasted line passes the checks of an announcement from the network, and a refused one changes

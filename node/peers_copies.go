@@ -14,9 +14,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/internal/node/health"
+	"consilium/node/health"
 	"consilium/node/identity"
-	"consilium/node/internal/streams"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/health"
 	"consilium/node/nodetest"
 )
 

@@ -11,8 +11,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/proto"
 	"github.com/quic-go/quic-go"
 
-	"consilium/node/internal/linecheck"
-	"consilium/node/internal/streams"
+	"consilium/node/linecheck"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/multiformats/go-multistream"
 	"github.com/quic-go/quic-go"
 
-	"consilium/node/internal/streams"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/node/internal/streams"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

@@ -13,7 +13,7 @@ import (
 	"github.com/multiformats/go-multiaddr"
 
 	"consilium/internal/base/words"
-	"consilium/node/internal/streams"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

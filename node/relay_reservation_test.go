@@ -15,8 +15,8 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/util"
 	"github.com/multiformats/go-multiaddr"
 
-	"consilium/internal/node/simhost"
 	"consilium/internal/test/require"
+	"consilium/node/simhost"
 )
 
 // answersWith makes a relay grant reservations until a time by its own clock.

@@ -17,7 +17,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/strict"
-	"consilium/internal/node/health"
+	"consilium/node/health"
 	"consilium/node/identity"
 	"consilium/node/roster"
 )

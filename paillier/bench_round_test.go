@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/paillier"
 	"consilium/paillier/internal/kernel"
+	"consilium/testnet/processor"
 )
 
 // post is a hospital's message: ciphertexts or partial decryptions, and a proof.

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/paillier"
 	"consilium/paillier/internal/kernel"
 	"consilium/paillier/testkey"
+	"consilium/testnet/processor"
 )
 
 // Benchmarks work on batches of eight on one thread. ns/op is the processor time of one ciphertext in the fastest batch, since a

@@ -3,9 +3,9 @@ package protocol_test
 import (
 	"time"
 
-	"consilium/internal/protocol/pacing"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
+	"consilium/protocol/pacing"
 	"consilium/protocol/scheme"
 )
 

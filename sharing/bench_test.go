@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
+	"consilium/testnet/processor"
 )
 
 // perValue starts to measure. The returned function reports the processor time for each value, so other work on the machine does

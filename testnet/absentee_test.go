@@ -21,8 +21,8 @@ import (
 	"consilium/node/rounds"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
-	"consilium/testnet/internal/reference"
-	"consilium/testnet/internal/sweep"
+	"consilium/testnet/reference"
+	"consilium/testnet/sweep"
 )
 
 // This file measures what one member reads of an absent hospital's update, from the sums alone.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/model/analysis"
 	"consilium/node/study"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/processor"
+	"consilium/testnet/rig"
 )
 
 // BenchmarkAsk answers heart's regression by sums, with only the coefficients of each step opened, and with only the last ones.

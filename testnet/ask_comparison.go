@@ -8,13 +8,13 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/model/localfit"
-	"consilium/internal/model/note"
 	"consilium/model/analysis"
+	"consilium/model/curve"
+	"consilium/model/localfit"
+	"consilium/model/note"
 	"consilium/model/report"
 	"consilium/model/table"
-	"consilium/testnet/internal/reference"
+	"consilium/testnet/reference"
 )
 
 // This file has the end of `demo --outcome`, which shows whether joining has helped.

@@ -7,13 +7,13 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/model/reading"
 	"consilium/model/analysis"
+	"consilium/model/nnetcall"
+	"consilium/model/reading"
 	"consilium/model/table"
 	"consilium/node/rounds"
 	"consilium/protocol"
-	"consilium/testnet/internal/reference"
+	"consilium/testnet/reference"
 )
 
 // comparePrivately is compareAlone for a network with adaptive = TRUE, and adds the exact model of all hospitals. Such a network holds

@@ -7,7 +7,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // countRounds answers the questions in the clear, to learn in how many rounds faults can be injected.

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
 	"consilium/model/analysis"
+	"consilium/model/nnetcall"
 )
 
 // This file lets a network read like a training, although the nodes treat it as a question.

@@ -8,17 +8,17 @@ import (
 	"log/slog"
 	"os"
 
-	"consilium/internal/node/newstudy"
-	"consilium/internal/testnet/rehearsal"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/job"
 	"consilium/node/roster"
 	"consilium/node/study"
+	"consilium/node/study/newstudy"
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rehearsal"
+	"consilium/testnet/rig"
 )
 
 // forecast returns what real nodes would make of the networks. Unless the command knows better, they read the tables as the demo has.

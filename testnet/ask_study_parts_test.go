@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/rehearsal"
-	"consilium/internal/testnet/studytext"
+	"consilium/testnet/rehearsal"
+	"consilium/testnet/studytext"
 )
 
 func TestADemoFitsTheStudyOfARealFederationToOneMachine(t *testing.T) {

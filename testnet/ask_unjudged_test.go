@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/protocol"
 )
 

@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/testnet/input"
-	"consilium/internal/testnet/studytext"
 	"consilium/model"
 	"consilium/node/study"
-	"consilium/testnet/internal/reference"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/input"
+	"consilium/testnet/reference"
+	"consilium/testnet/rig"
+	"consilium/testnet/studytext"
 )
 
 // Demo runs `hospital-node demo` for a task: it starts the nodes, trains with the given faults, and verifies the result against the same

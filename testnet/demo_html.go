@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 var demoPreface = template.Must(template.New("preface").Parse(`

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 )
 
 // reportWithOneDropout is what `demo --scheme paillier --drop west@3:open+2` reports, in outline.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"consilium/internal/testnet/rehearsal"
 	"consilium/model"
+	"consilium/testnet/rehearsal"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/testnet/rehearsal"
 	"consilium/model"
+	"consilium/testnet/rehearsal"
 )
 
 func TestOnlyALongDemoSaysSoAtItsStart(t *testing.T) {

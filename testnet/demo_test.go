@@ -14,12 +14,12 @@ import (
 
 	"go.uber.org/goleak"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
 	"consilium/model"
+	"consilium/model/curve"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )

@@ -3,7 +3,7 @@ package testnet
 import (
 	"consilium/model"
 	"consilium/protocol/spdz"
-	"consilium/testnet/internal/noisecost"
+	"consilium/testnet/noisecost"
 )
 
 // NoisePoint is the test accuracy of a task at one privacy level.

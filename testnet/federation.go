@@ -3,8 +3,8 @@ package testnet
 import (
 	"context"
 
-	"consilium/testnet/internal/live"
-	"consilium/testnet/internal/standing"
+	"consilium/testnet/live"
+	"consilium/testnet/standing"
 )
 
 // This file exports the long-running testnet of `hospital-node testnet up`, which internal/standing and internal/live implement.

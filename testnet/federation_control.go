@@ -1,7 +1,7 @@
 package testnet
 
 import (
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // Control is a node's end of the socket through which a testnet injects faults at an exact round and phase (`hospital-node run

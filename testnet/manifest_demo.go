@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/node/newstudy"
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/rehearsal"
 	"consilium/model/analysis"
 	"consilium/node/study"
+	"consilium/node/study/newstudy"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
+	"consilium/testnet/cohort"
+	"consilium/testnet/rehearsal"
 )
 
 // Rehearse runs the manifest's study as `hospital-node demo` does: it trains a task or a program, or asks questions. Paths are relative

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/input"
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/service"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/standing"
+	"consilium/testnet/cohort"
+	"consilium/testnet/input"
+	"consilium/testnet/standing"
 )
 
 // LivesReport has the outcome of each study in a manifest.

@@ -12,9 +12,9 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/cohort"
 	"consilium/model/table"
 	"consilium/node/trainer/trainertest"
+	"consilium/testnet/cohort"
 )
 
 func guideTable(t *testing.T) string {

@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/input"
-	"consilium/internal/testnet/studytext"
 	"consilium/model"
+	"consilium/testnet/cohort"
+	"consilium/testnet/input"
+	"consilium/testnet/studytext"
 )
 
 // This file reads the manifests whose study trains the model of a task.

@@ -10,11 +10,11 @@ import (
 	"sync"
 	"time"
 
-	"consilium/internal/protocol/pacing"
 	"consilium/node"
 	"consilium/protocol"
+	"consilium/protocol/pacing"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/reference"
+	"consilium/testnet/reference"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // A Byzantine hospital is a real node whose scheme computes false messages (protocoltest.Lying), and which may also equivocate by

@@ -9,7 +9,7 @@ import (
 
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 const gossipFlush = 100 * time.Millisecond // gossip writes in the background, and does not report when it is done

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"consilium/protocol"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // TestLateFaultEndsInTime: a fault can begin when the others have finished its round and wait at the gate of the next, in which

@@ -14,7 +14,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // hospital is one node with its faults, across restarts. The network's lock guards its fields.

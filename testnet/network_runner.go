@@ -12,7 +12,7 @@ import (
 	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/protocol"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // runner decides where hospitals run: in this process, in separate processes, or in virtual time.

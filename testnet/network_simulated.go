@@ -10,7 +10,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/sim"
+	"consilium/testnet/sim"
 )
 
 // simulate is mode sim. It runs only the protocol's state machine for each hospital, in the simulator of package protocoltest, without

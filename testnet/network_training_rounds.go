@@ -2,7 +2,7 @@ package testnet
 
 import (
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // A fault such as kill:west@train3+2 counts the rounds of training. Which rounds of the protocol those are shows only as the study

@@ -3,7 +3,7 @@ package testnet
 import (
 	"context"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/node/trainer"
 	"consilium/protocol"
 )

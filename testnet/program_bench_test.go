@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/ports"
 	"consilium/node"
 	"consilium/protocol"
+	"consilium/testnet/ports"
 )
 
 // BenchmarkFitStep measures a whole step of consilium.fit for each hospital, evaluations and checkpoints included, beside a step of

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 )

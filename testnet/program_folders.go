@@ -12,9 +12,9 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
-	"consilium/internal/testnet/rehearsal"
 	"consilium/node/trainer"
 	"consilium/protocol"
+	"consilium/testnet/rehearsal"
 )
 
 // makeFolders gives each hospital's program a working folder of its own.

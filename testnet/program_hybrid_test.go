@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/defaults"
-	"consilium/internal/node/footprint"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/node/nodetest"
+	"consilium/node/study/defaults"
 	"consilium/node/trainer"
+	"consilium/node/trainer/footprint"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
 )

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/node/lastrun"
-	"consilium/internal/testnet/rehearsal"
 	"consilium/node/trainer"
+	"consilium/node/trainer/lastrun"
 	"consilium/protocol"
+	"consilium/testnet/rehearsal"
 )
 
 // conclude lets each hospital's script run to its end with the result of a finished training, as a node does.

@@ -10,12 +10,12 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
-	"consilium/internal/node/programcheck"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/rehearsal"
 	"consilium/node/study"
 	"consilium/node/trainer"
+	"consilium/node/trainer/programcheck"
+	"consilium/testnet/rehearsal"
 )
 
 // This program opens the file that its argument names, and learns from a random sample of it. It flushes nothing.

@@ -3,7 +3,7 @@ package testnet
 import (
 	"testing"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/node/trainer"
 )
 

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/defaults"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/privacy"
+	"consilium/node/study/defaults"
 	"consilium/node/trainer"
 )
 

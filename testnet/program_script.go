@@ -9,12 +9,12 @@ import (
 
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
-	"consilium/internal/node/reads"
-	"consilium/internal/node/scriptpack"
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/forks"
 	"consilium/node"
 	"consilium/node/trainer"
+	"consilium/node/trainer/reads"
+	"consilium/node/trainer/scriptpack"
+	"consilium/testnet/cohort"
+	"consilium/testnet/forks"
 )
 
 // This file rehearses a program that opens its hospital's data at a path. It runs from its packed files alone, as on real nodes.

@@ -15,7 +15,7 @@ import (
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
-	"consilium/testnet/internal/reference"
+	"consilium/testnet/reference"
 )
 
 func init() { trainertest.Serve() }

@@ -6,11 +6,11 @@ import (
 	"strings"
 	"sync"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/node/programcheck"
-	"consilium/internal/testnet/rehearsal"
+	"consilium/model/curve"
 	"consilium/node/trainer"
+	"consilium/node/trainer/programcheck"
 	"consilium/protocol"
+	"consilium/testnet/rehearsal"
 )
 
 // tellWarnings prints what packing has found, so that a person need not wait for a training that is known to be wrong. The results

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/model/loop"
+	"consilium/model/curve"
+	"consilium/model/loop"
 )
 
 // describeUntested names the hospitals for whose lack of test examples a training has no joint metrics. Only a rehearsal knows them all.

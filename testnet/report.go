@@ -5,13 +5,13 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/model/curve"
 	"consilium/model"
+	"consilium/model/curve"
 	"consilium/model/privacy"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/study"
-	"consilium/testnet/internal/htmlreport"
+	"consilium/testnet/htmlreport"
 )
 
 // DemoReport has the results of a demonstration. Its fields are a contract of the command line.

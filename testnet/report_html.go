@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"consilium/testnet/internal/htmlreport"
-	"consilium/testnet/internal/standing"
+	"consilium/testnet/htmlreport"
+	"consilium/testnet/standing"
 )
 
 // This file converts the reports of `testnet run` to the input of internal/page, which writes report.html.

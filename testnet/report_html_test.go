@@ -11,9 +11,9 @@ import (
 
 	"consilium/internal/test/golden"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/htmlreport"
+	"consilium/testnet/htmlreport"
 )
 
 // threeHospitals returns a report with every kind of event. One hospital is killed for a round, one is paused for good, and one

@@ -2,7 +2,7 @@ package testnet
 
 import (
 	"consilium/protocol"
-	"consilium/testnet/internal/htmlreport"
+	"consilium/testnet/htmlreport"
 )
 
 // PhaseCost is the cost of a phase, over all rounds together.

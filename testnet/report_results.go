@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/model/report"
 	"consilium/node/results"
 )

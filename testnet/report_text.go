@@ -9,11 +9,11 @@ import (
 	"text/tabwriter"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/newstudy"
 	"consilium/model/privacy"
 	"consilium/node/budget"
 	"consilium/node/results"
 	"consilium/node/study"
+	"consilium/node/study/newstudy"
 	"consilium/protocol"
 )
 

@@ -3,10 +3,10 @@ package testnet
 import (
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/node/newstudy"
-	"consilium/internal/testnet/studytext"
 	"consilium/node/study"
+	"consilium/node/study/newstudy"
 	"consilium/protocol"
+	"consilium/testnet/studytext"
 )
 
 // settle gives the scenario's study the defaults of a new one, chooses its scheme, and takes the thresholds of its rounds from it.

@@ -9,15 +9,15 @@ import (
 	"testing"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/newstudy"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/study"
+	"consilium/node/study/newstudy"
 	"consilium/node/trainer/trainertest"
-	"consilium/testnet/internal/reference"
+	"consilium/testnet/reference"
 )
 
 // swept returns the scenario of a manifest.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/footprint"
 	"consilium/model/analysis"
+	"consilium/node/trainer/footprint"
 	"consilium/protocol"
 )
 

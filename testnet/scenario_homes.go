@@ -5,13 +5,13 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/ports"
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/protocol"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/cohort"
+	"consilium/testnet/ports"
+	"consilium/testnet/rig"
 )
 
 // folder has the files of a testnet's hospitals: a home each, beside the roster and the study. In mode process these are all

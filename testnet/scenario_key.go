@@ -6,7 +6,7 @@ import (
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // TestKeyBits is the length of a testnet's built-in Paillier key, if no other is chosen. The key is short and its factors are

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/testnet/cohort"
 	"consilium/model/disclosure"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
+	"consilium/testnet/cohort"
 )
 
 // Cohort has the hospitals of a demonstration and their rows.

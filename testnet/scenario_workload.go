@@ -11,7 +11,7 @@ import (
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // workload is one kind of study: what the hospitals compute, which faults that admits, and how the result is verified. A new kind

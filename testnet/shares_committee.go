@@ -5,7 +5,7 @@ import (
 	"errors"
 
 	"consilium/node/roster"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // When a hospital is gone for good during a training on secret shares, the others reshare and continue as a smaller committee under a new

@@ -19,8 +19,8 @@ import (
 	"consilium/protocol/spdz"
 	"consilium/protocol/spdz/learning"
 	"consilium/sharing/wide"
-	"consilium/testnet/internal/reference"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/reference"
+	"consilium/testnet/rig"
 )
 
 // A study on shares waits for all its hospitals. A hospital that returns continues with the others from a checkpoint. If one is

@@ -10,7 +10,7 @@ import (
 	"consilium/internal/base/strict"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/sim"
+	"consilium/testnet/sim"
 )
 
 // Simulation describes a batch of simulated runs of the protocol's state machine. Its fields are the flags of `hospital-node sim`.

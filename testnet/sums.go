@@ -9,7 +9,7 @@ import (
 	"consilium/node/study"
 	"consilium/paillier"
 	"consilium/protocol"
-	"consilium/testnet/internal/rig"
+	"consilium/testnet/rig"
 )
 
 // Sums runs rounds of secure aggregation among real nodes in this process, on a computation that the caller supplies: Works has one for

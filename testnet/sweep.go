@@ -13,13 +13,13 @@ import (
 	"github.com/pbnjay/memory"
 
 	"consilium/internal/base/workdir"
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/input"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"
-	"consilium/testnet/internal/rig"
-	"consilium/testnet/internal/sweep"
+	"consilium/testnet/cohort"
+	"consilium/testnet/input"
+	"consilium/testnet/rig"
+	"consilium/testnet/sweep"
 )
 
 // SweepOptions say where the results of a sweep go, and which part of it this process does.

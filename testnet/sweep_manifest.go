@@ -12,11 +12,11 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
-	"consilium/internal/testnet/input"
-	"consilium/internal/testnet/studytext"
 	"consilium/model/table"
 	"consilium/node"
-	"consilium/testnet/internal/sweep"
+	"consilium/testnet/input"
+	"consilium/testnet/studytext"
+	"consilium/testnet/sweep"
 )
 
 // This file writes the manifest of one run of a sweep, and finds out whether a saved run still has the same inputs.

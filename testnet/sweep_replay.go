@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/testnet/input"
 	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/protocol"
-	"consilium/testnet/internal/sweep"
+	"consilium/testnet/input"
+	"consilium/testnet/sweep"
 )
 
 // ManifestReplay is the outcome of a simulated run, which real nodes are to reproduce.

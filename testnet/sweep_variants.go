@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"consilium/protocol"
-	"consilium/testnet/internal/sweep"
+	"consilium/testnet/sweep"
 )
 
 // choices returns every combination of the schemes and the tolerated dropouts that a sweep compares. Without lists that is one choice,

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/testnet/internal/sweep"
+	"consilium/testnet/sweep"
 )
 
 const comparedSweep = "hospitals = 4\naway = [0, 0.3]\nruns = 1\n[study]\ntask = \"synthetic\"\nrounds = 3\nseed = 1\n"

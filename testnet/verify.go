@@ -13,7 +13,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/internal/reference"
+	"consilium/testnet/reference"
 )
 
 // verdict has the findings of the verifier. The verifier knows all hospitals' rows, which no hospital does.

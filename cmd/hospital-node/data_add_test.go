@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/snapshot"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/node/tables/snapshot"
 )
 
 // newTableHome returns a workspace that is a home, with an export.csv whose column alk.phos the file mapping.toml renames.

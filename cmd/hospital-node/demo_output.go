@@ -9,8 +9,8 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/node/lastrun"
-	"consilium/internal/testnet/rehearsal"
+	"consilium/node/trainer/lastrun"
+	"consilium/testnet/rehearsal"
 )
 
 // programOutput leads a person to what the programs of a rehearsal have printed.

@@ -12,7 +12,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/testnet"
 )
 

@@ -9,11 +9,11 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/node/programcheck"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/forks"
+	"consilium/node/trainer/programcheck"
+	"consilium/testnet/forks"
 )
 
 // notesLaunches stands for a script whose loop fit has replaced, and needs no PyTorch. It logs which of its launches are forks.

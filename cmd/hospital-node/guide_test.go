@@ -14,13 +14,13 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/proposal"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 // reader types commands into a terminal, as a person who follows the guide does.

@@ -24,10 +24,10 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/durable"
-	"consilium/internal/node/scryptcost"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
+	"consilium/node/scryptcost"
 )
 
 // The exit codes, as docs/reference/cli.md promises them.

@@ -10,11 +10,11 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/datacmd"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/ipc"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/node"
+	"consilium/node/ipc"
 	"consilium/node/secagg"
 )
 

@@ -21,7 +21,7 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/ports"
+	"consilium/testnet/ports"
 )
 
 // institution is four homes on loopback, run by separate processes.

@@ -16,10 +16,10 @@ import (
 	"gonum.org/v1/gonum/stat"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
-	"consilium/internal/model/nnetcall"
 	"consilium/internal/test/drawn"
 	"consilium/model/fitted"
+	"consilium/model/na"
+	"consilium/model/nnetcall"
 	"consilium/model/table"
 	"consilium/node"
 )

@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/outcome"
-	"consilium/internal/model/outofrange"
-	"consilium/internal/model/reading"
 	"consilium/internal/test/drawn"
-	"consilium/internal/testnet/cohort"
+	"consilium/model/outcome"
+	"consilium/model/outofrange"
+	"consilium/model/reading"
 	"consilium/model/table"
 	"consilium/node/job"
 	"consilium/node/study"
+	"consilium/testnet/cohort"
 )
 
 // This file takes an episode's tables along each path on which they are read, without any training.

@@ -11,10 +11,10 @@ import (
 	"testing"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/outcome"
 	"consilium/internal/test/drawn"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/outcome"
 )
 
 // The search over drawn tables knows every true value. A wrong result of a table is mended together with a trait or a check that finds it.

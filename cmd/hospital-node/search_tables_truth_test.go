@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/model/na"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/model/outcome"
-	"consilium/internal/model/outofrange"
-	"consilium/internal/model/reading"
 	"consilium/internal/test/drawn"
+	"consilium/model/na"
+	"consilium/model/nnetcall"
+	"consilium/model/outcome"
+	"consilium/model/outofrange"
+	"consilium/model/reading"
 	"consilium/model/table"
 )
 

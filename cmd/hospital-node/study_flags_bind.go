@@ -8,9 +8,9 @@ import (
 	"github.com/spf13/pflag"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/testnet/rehearsal"
-	"consilium/internal/testnet/studytext"
 	"consilium/node/study"
+	"consilium/testnet/rehearsal"
+	"consilium/testnet/studytext"
 )
 
 // studyCommand is a set of the commands that make a study of their flags.

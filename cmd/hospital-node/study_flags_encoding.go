@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/model/heading"
-	"consilium/internal/node/snapshot"
+	"consilium/model/heading"
 	"consilium/model/table"
+	"consilium/node/tables/snapshot"
 )
 
 // A name may be unknown only because its header was decoded in the wrong code page. The questions, which refuse the name, know no files.

@@ -10,12 +10,12 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/model/outcome"
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/rehearsal"
+	"consilium/model/nnetcall"
+	"consilium/model/outcome"
 	"consilium/model/table"
 	"consilium/node/study"
+	"consilium/testnet/cohort"
+	"consilium/testnet/rehearsal"
 )
 
 // This file tells a rehearsal of networks what would happen if one of its hospitals typed the same flags after `study propose`.

@@ -10,11 +10,11 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/programcmd"
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/testnet/studytext"
+	"consilium/model/nnetcall"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet"
+	"consilium/testnet/studytext"
 )
 
 // This file translates the flags into the keys of a study, and into the manifest of its rehearsal.

@@ -2,7 +2,7 @@ package main
 
 import (
 	"consilium/internal/base/words"
-	"consilium/internal/model/outcome"
+	"consilium/model/outcome"
 	"consilium/node/study"
 )
 

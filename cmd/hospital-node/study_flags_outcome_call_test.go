@@ -9,9 +9,9 @@ import (
 	"testing"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
-	"consilium/internal/model/outcome"
 	"consilium/internal/test/require"
+	"consilium/model/na"
+	"consilium/model/outcome"
 	"consilium/model/table"
 )
 

@@ -12,12 +12,12 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/outcome"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/studytext"
+	"consilium/model/outcome"
 	"consilium/model/table"
+	"consilium/testnet/studytext"
 )
 
 // A repeated line finds its study by the bytes of its name, call and remark, and a private line that misses it pays again. In these golden

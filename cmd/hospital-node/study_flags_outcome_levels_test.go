@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/model/outcome"
 	"consilium/internal/test/require"
+	"consilium/model/nnetcall"
+	"consilium/model/outcome"
 	"consilium/model/table"
 )
 

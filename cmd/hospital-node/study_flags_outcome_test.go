@@ -13,9 +13,9 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/outcome"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/outcome"
 )
 
 // registry returns an export as it comes. Only Age, sex and alk.phos are sound inputs for course.

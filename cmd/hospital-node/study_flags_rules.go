@@ -11,10 +11,10 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/testnet/input"
+	"consilium/model/nnetcall"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/input"
 )
 
 // This file decides which kind of study a command line describes, and which of its flags do not go with that.

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/outcome"
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/studytext"
+	"consilium/model/outcome"
 	"consilium/model/table"
+	"consilium/testnet/cohort"
+	"consilium/testnet/studytext"
 )
 
 // This file reads the tables that a command has at hand, and fits the questions' names to them.

@@ -13,8 +13,8 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/outcome"
 	"consilium/internal/test/require"
+	"consilium/model/outcome"
 )
 
 // parseDesign reads the arguments of one of the four commands.

@@ -11,13 +11,13 @@ import (
 	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
-	"consilium/internal/model/outcome"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/snapshot"
-	"consilium/internal/testnet/cohort"
+	"consilium/model/outcome"
 	"consilium/model/table"
 	"consilium/node/service"
+	"consilium/node/study/catalogue"
 	"consilium/node/tables"
+	"consilium/node/tables/snapshot"
+	"consilium/testnet/cohort"
 )
 
 // proposedDictionary is the dictionary of a study that flags describe.

@@ -5,10 +5,10 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/model/outcome"
-	"consilium/internal/node/catalogue"
+	"consilium/model/nnetcall"
+	"consilium/model/outcome"
 	"consilium/model/table"
+	"consilium/node/study/catalogue"
 )
 
 // Any member's small study can make its dictionary the default. This file keeps that from shrinking the next model of --outcome.

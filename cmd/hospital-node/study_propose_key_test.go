@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/nodetest"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"consilium/internal/model/nnetcall"
 	"consilium/model/disclosure"
+	"consilium/model/nnetcall"
 )
 
 // This file tells a proposer how many patients a study needs and holds back, which would otherwise show only after all have approved.

@@ -9,9 +9,9 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/cohort"
 	"consilium/model/analysis"
 	"consilium/model/table"
+	"consilium/testnet/cohort"
 )
 
 // proteins returns a table with so many numbers beside an outcome of so many classes.

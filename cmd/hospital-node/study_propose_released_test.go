@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/catalogue"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/study/catalogue"
 )
 
 // preamble lets a script build a model whose weights do not depend on the release of PyTorch.

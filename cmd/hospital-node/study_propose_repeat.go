@@ -10,13 +10,13 @@ import (
 
 	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/model/outcome"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/newstudy"
-	"consilium/internal/node/snapshot"
-	"consilium/internal/testnet/studytext"
+	"consilium/model/nnetcall"
+	"consilium/model/outcome"
 	"consilium/model/table"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/newstudy"
+	"consilium/node/tables/snapshot"
+	"consilium/testnet/studytext"
 )
 
 // The node recognises a repeated request by its files. Flags can give other files than the first time, because they take the dictionary of

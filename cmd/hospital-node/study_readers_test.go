@@ -25,15 +25,15 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/roster"
 	"consilium/node/service"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 )
 
 // studyReader is a command that takes the name or hash of a study.

@@ -12,8 +12,8 @@ import (
 	"consilium/internal/base/socket"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 // A person who watches a study sees its end, even if a newer study of the same name has ended meanwhile.

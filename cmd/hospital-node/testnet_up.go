@@ -18,8 +18,8 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 	"consilium/testnet"
 )
 

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/outcome"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/testnet/cohort"
-	"consilium/internal/testnet/studytext"
+	"consilium/model/outcome"
 	"consilium/node"
+	"consilium/node/study/catalogue"
+	"consilium/testnet/cohort"
+	"consilium/testnet/studytext"
 )
 
 // This file serves the testnets of releases up to 0.14.0, whose drafts differ for some tables. A testnet recognises its command by the

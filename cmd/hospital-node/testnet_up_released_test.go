@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/model/outcome"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/outcome"
 	"consilium/testnet"
 )
 

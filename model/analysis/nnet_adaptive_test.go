@@ -13,16 +13,16 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/adaptive"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
+	"consilium/model/curve"
 	"consilium/model/fitted"
+	"consilium/model/na"
 	"consilium/model/privacy"
+	"consilium/model/reading"
 	"consilium/model/table"
 )
 

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/model/table"
 )
 

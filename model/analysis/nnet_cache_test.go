@@ -9,7 +9,7 @@ import (
 	"testing"
 	"weak"
 
-	"consilium/internal/model/carry"
+	"consilium/model/carry"
 	"consilium/model/table"
 )
 

@@ -11,11 +11,11 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/model/carry"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/carry"
 	"consilium/model/table"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/model/carry"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/carry"
 	"consilium/model/table"
 )
 

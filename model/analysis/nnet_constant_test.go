@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
+	"consilium/model/curve"
 	"consilium/model/table"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/na"
+	"consilium/model/reading"
 	"consilium/model/table"
 )
 

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/na"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/fitted"
 	"consilium/model/formula"
+	"consilium/model/na"
 	"consilium/model/table"
 )
 

@@ -14,13 +14,13 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/model/carry"
-	"consilium/internal/model/curve"
-	"consilium/internal/model/lbfgs"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/carry"
+	"consilium/model/curve"
 	"consilium/model/fitted"
+	"consilium/model/lbfgs"
 	"consilium/model/table"
 )
 

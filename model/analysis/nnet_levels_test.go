@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/recoding"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
+	"consilium/model/recoding"
 	"consilium/model/table"
 )
 

@@ -9,10 +9,10 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/mat"
 
-	"consilium/internal/model/carry"
-	"consilium/internal/model/na"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/carry"
+	"consilium/model/na"
 	"consilium/model/table"
 )
 

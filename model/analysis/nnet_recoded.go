@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/recoding"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/recoding"
 	"consilium/model/table"
 )
 

@@ -9,11 +9,11 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
+	"consilium/model/na"
 	"consilium/model/table"
 )
 

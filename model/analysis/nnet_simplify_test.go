@@ -13,11 +13,11 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/model/carry"
-	"consilium/internal/model/na"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/carry"
 	"consilium/model/formula"
+	"consilium/model/na"
 	"consilium/model/table"
 )
 

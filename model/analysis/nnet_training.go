@@ -3,10 +3,10 @@ package analysis
 import (
 	"slices"
 
-	"consilium/internal/model/curve"
 	"consilium/model"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/nnet"
+	"consilium/model/curve"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )

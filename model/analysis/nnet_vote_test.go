@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/carry"
 	"consilium/internal/test/require"
+	"consilium/model/carry"
 	"consilium/model/table"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
 	"consilium/internal/test/require"
+	"consilium/model/na"
+	"consilium/model/reading"
 	"consilium/model/table"
 )
 

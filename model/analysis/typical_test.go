@@ -7,10 +7,10 @@ import (
 
 	"gonum.org/v1/gonum/mat"
 
-	"consilium/internal/model/na"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/fitted"
+	"consilium/model/na"
 	"consilium/model/table"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/model/sketch"
+	"consilium/model/sketch"
 )
 
 // This file keeps the exported names of a disclosure rule that is no longer applied. It tested whether the columns that had been summed

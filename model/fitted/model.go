@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"consilium/internal/base/strict"
-	"consilium/internal/model/na"
 	"consilium/model/formula"
+	"consilium/model/na"
 	"consilium/model/table"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/model/internal/spline"
+	"consilium/model/spline"
 )
 
 // Spline is one column of the natural cubic spline basis of R's ns(x, knots, Boundary.knots). A model file stores the knots, from which

@@ -13,12 +13,12 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
+	"consilium/model/na"
+	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -293,11 +293,11 @@ func TestIndicatorsOfGapsAndTheCutoffInAnotherRuntime(t *testing.T) {
 
 func TestHeartInAnotherRuntime(t *testing.T) {
 	folder := realdata.Of(t, "heart")
-	d, err := table.ReadDictionary("../../internal/testnet/cohort/dictionaries/heart.toml")
+	d, err := table.ReadDictionary("../../testnet/cohort/dictionaries/heart.toml")
 	require.NoError(t, err)
 	var hospitals []*table.Table
 	for _, name := range []string{"cleveland", "hungarian", "switzerland", "va"} {
-		m, err := table.ReadMapping("../../internal/testnet/cohort/dictionaries/heart.table.toml")
+		m, err := table.ReadMapping("../../testnet/cohort/dictionaries/heart.table.toml")
 		require.NoError(t, err)
 		m.Folder = folder
 		m.File = "processed." + name + ".data"

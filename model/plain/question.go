@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
 	"consilium/model/analysis"
 	"consilium/model/formula"
+	"consilium/model/nnetcall"
 	"consilium/model/table"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/model/disclosure"
 )
 

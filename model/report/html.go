@@ -14,9 +14,9 @@ import (
 	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
-	learning "consilium/internal/model/curve"
-	"consilium/internal/model/effects"
 	"consilium/model/analysis"
+	learning "consilium/model/curve"
+	"consilium/model/effects"
 	"consilium/model/plain"
 	"consilium/model/table"
 )

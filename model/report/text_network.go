@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/effects"
 	"consilium/model/analysis"
+	"consilium/model/effects"
 	"consilium/model/table"
 )
 

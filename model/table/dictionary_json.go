@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // dictionaryJSON is a dictionary as a model's JSON file embeds it, so that predictions read new patients as the training did. Its

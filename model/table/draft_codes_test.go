@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/reading"
 	"consilium/internal/test/require"
+	"consilium/model/reading"
 )
 
 // networkOptions are those of a draft for nnet(y ~ .).

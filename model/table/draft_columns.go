@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // This file finds the columns that several tables have in common.

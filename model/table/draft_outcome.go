@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/reading"
+	"consilium/model/reading"
 )
 
 // draftOutcome makes a category of a drafted number that a network predicts, if it has two whole values such as 0.0 and 1.0, or if the

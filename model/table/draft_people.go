@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // This file recognises the columns of people's names. Many patients may share a family name or a physician, so the rule that 5 patients

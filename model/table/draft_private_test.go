@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/reading"
 	"consilium/internal/test/require"
+	"consilium/model/reading"
 )
 
 func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {

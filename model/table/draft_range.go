@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/na"
+	"consilium/model/na"
 )
 
 // setRange drafts a variable's range from its values in all tables, and records the questions that they raise for the draft's reader. It

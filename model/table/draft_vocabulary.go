@@ -7,8 +7,8 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"consilium/internal/model/heading"
 	"consilium/model/formula"
+	"consilium/model/heading"
 )
 
 // This file has the vocabulary from which drafts and hints are made: words for missing values, synonyms of levels, and

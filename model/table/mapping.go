@@ -12,7 +12,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/strict"
-	"consilium/internal/model/reading"
+	"consilium/model/reading"
 	"consilium/model/table/internal/folder"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
+	"consilium/model/na"
+	"consilium/model/reading"
 )
 
 // A hospital that codes a flag 1 and 2, where the dictionary has 0 and 1, seems to have only an unknown level. But its 1 means no, and is

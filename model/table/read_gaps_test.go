@@ -3,7 +3,7 @@ package table
 import (
 	"testing"
 
-	"consilium/internal/model/na"
+	"consilium/model/na"
 )
 
 // cellKinds has a letter for each value: v for a value, g for a gap, o for out of range, and i for otherwise invalid.

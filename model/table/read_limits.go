@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
 	"consilium/model/formula"
+	"consilium/model/na"
+	"consilium/model/reading"
 )
 
 // A value beyond a limit of measurement, such as ">30", counts as that limit in a tolerant network. Under an outcome such as stay > 30

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
 	"consilium/model/formula"
+	"consilium/model/na"
+	"consilium/model/reading"
 )
 
 // Some exports have "yes" or nothing. A network would then learn only from that hospital's events, or fill its gaps with the commonest

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/reading"
 	"consilium/internal/test/require"
+	"consilium/model/reading"
 )
 
 func TestYesOrNothingIsAskedAbout(t *testing.T) {

@@ -3,7 +3,7 @@ package table
 import (
 	"math"
 
-	"consilium/internal/model/na"
+	"consilium/model/na"
 )
 
 // emptyCell stands for an empty cell while the rows of patients are merged. table.toml may give an empty cell a meaning, which must not

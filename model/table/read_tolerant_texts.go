@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
 	"consilium/model/formula"
+	"consilium/model/na"
+	"consilium/model/reading"
 )
 
 // This file decides about unknown texts and classes for a network with tolerant = TRUE. A person decides only if the report has the line

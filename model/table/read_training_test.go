@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/na"
-	"consilium/internal/model/reading"
 	"consilium/internal/test/require"
+	"consilium/model/na"
+	"consilium/model/reading"
 )
 
 const trainingDictionary = `[variable]

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // This file pairs columns as releases up to 0.12.0 did, for the studies that they began and the runs that they saved.

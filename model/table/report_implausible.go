@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/reading"
+	"consilium/model/reading"
 )
 
 // minToJudge is the number of values from which on a pattern in them is unlikely to be chance.

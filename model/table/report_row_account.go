@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // Account says what became of every row of a file. Rows is the sum of Used and of the rows of Others.

@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // A column such as "MRD No." may identify patients although its name is none of the known ones. It is only reported, since another column

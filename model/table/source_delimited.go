@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // separators are the usual ones, in the order of preference. otherSeparators are tried if none of them fits.

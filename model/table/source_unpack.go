@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // otherFiles has the first bytes of files that are not tables as text, and how people export a table from them. See

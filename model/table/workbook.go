@@ -11,7 +11,7 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/heading"
+	"consilium/model/heading"
 )
 
 // Parts that excelize looks for under these names only.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/reading"
 	"consilium/internal/test/require"
+	"consilium/model/reading"
 )
 
 var of0130 = &Mapping{Options: reading.Options{AsRelease0130: true}}

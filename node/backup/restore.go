@@ -13,8 +13,8 @@ import (
 	"filippo.io/age"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/wishes"
 	"consilium/node/identity"
+	"consilium/node/invitation/wishes"
 	"consilium/node/store"
 )
 

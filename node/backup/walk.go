@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/account"
-	"consilium/internal/node/studyfiles"
-	"consilium/internal/node/wishes"
+	"consilium/node/invitation/wishes"
+	"consilium/node/study/studyfiles"
 )
 
 // authorizedKeys lists the people who may ask over ssh. It is the only hidden file that a backup includes.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/node/internal/charges"
+	"consilium/node/budget/charges"
 	"consilium/node/record"
 )
 

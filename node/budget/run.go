@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"consilium/node/internal/charges"
+	"consilium/node/budget/charges"
 )
 
 // PayOnce charges the training whose folder is dir, unless the record has a charge for this run on this table. It refuses with a

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/internal/charges"
+	"consilium/node/budget/charges"
 )
 
 func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/node/internal/streams"
 	"consilium/node/store"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

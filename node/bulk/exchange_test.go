@@ -12,7 +12,7 @@ import (
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/require"
-	"consilium/node/internal/streams"
+	"consilium/node/streams"
 
 	"github.com/libp2p/go-libp2p/core/network"
 

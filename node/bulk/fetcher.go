@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"consilium/node"
-	"consilium/node/internal/streams"
 	"consilium/node/store"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

@@ -11,7 +11,7 @@ import (
 )
 
 // This file has the wire format of the links of package programs, which carry interactive multi-party computations: a Hello, a
-// Welcome in reply, and then Items. node/programs/link.go explains the acknowledgements and retransmission.
+// Welcome in reply, and then Items. node/mpc/link.go explains the acknowledgements and retransmission.
 
 const (
 	// MaxBody is the longest body of one message of a computation, in bytes.

@@ -10,7 +10,7 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"consilium/internal/node/scryptcost"
+	"consilium/node/scryptcost"
 	"consilium/paillier"
 )
 

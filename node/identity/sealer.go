@@ -5,7 +5,7 @@ import (
 	"crypto/hpke"
 	"fmt"
 
-	"consilium/node/internal/ratchet"
+	"consilium/node/driver/ratchet"
 	"consilium/protocol"
 )
 

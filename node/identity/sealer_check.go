@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"consilium/node/internal/ratchet"
+	"consilium/node/driver/ratchet"
 )
 
 // A hybrid public key is an encapsulation key of ML-KEM, which is a vector and a seed, followed by a point of X25519.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/node/internal/addrbook"
 	"consilium/node/roster"
+	"consilium/node/roster/addrbook"
 	"consilium/protocol"
 )
 

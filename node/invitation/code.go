@@ -6,8 +6,8 @@ import (
 
 	"golang.org/x/crypto/scrypt"
 
-	"consilium/internal/node/scryptcost"
-	"consilium/node/internal/armor"
+	"consilium/node/roster/armor"
+	"consilium/node/scryptcost"
 	"consilium/protocol"
 )
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/multiformats/go-multiaddr"
 
-	"consilium/node/internal/armor"
 	"consilium/node/roster"
+	"consilium/node/roster/armor"
 )
 
 // Invitation lets one hospital join a federation, once. It is a bearer token: whoever has it can use it.

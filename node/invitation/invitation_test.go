@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/scryptcost"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/internal/armor"
+	"consilium/node/roster/armor"
+	"consilium/node/scryptcost"
 	"consilium/protocol"
 )
 

@@ -8,9 +8,9 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/keyrequest"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
 	"consilium/paillier"
 )

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/require"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/paillier/testkey"

@@ -4,9 +4,9 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/node/auditlog"
 	"consilium/model"
 	"consilium/model/table"
+	"consilium/node/record/auditlog"
 	"consilium/node/rounds"
 	"consilium/node/study"
 )

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"consilium/internal/node/reads"
 	"consilium/node"
 	"consilium/node/trainer"
+	"consilium/node/trainer/reads"
 )
 
 // provideData has each launch of a program pass admit, and removes the data that a crash has left in its working folder. program is the

@@ -8,12 +8,12 @@ import (
 	"testing"
 
 	"consilium/internal/base/workdir"
-	"consilium/internal/node/reads"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/nodetest"
 	"consilium/node/study"
 	"consilium/node/trainer"
+	"consilium/node/trainer/reads"
 )
 
 // folderRun returns the first hospital's run of a program that reads a folder.

@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/holdout"
-	"consilium/internal/model/recoding"
-	"consilium/internal/node/reads"
+	"consilium/model/holdout"
+	"consilium/model/recoding"
 	"consilium/node"
 	"consilium/node/memory"
 	"consilium/node/policy"
 	"consilium/node/rounds"
 	"consilium/node/study"
+	"consilium/node/trainer/reads"
 )
 
 // Limits describes how this hospital's disclosure rules affect the study. The text depends on its patients, and must not leave the

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/auditlog"
 	"consilium/internal/test/require"
 	"consilium/node/nodetest"
 	"consilium/node/policy"
+	"consilium/node/record/auditlog"
 	"consilium/node/rounds"
 	"consilium/node/study"
 )

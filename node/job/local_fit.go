@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/panics"
-	"consilium/internal/model/localfit"
+	"consilium/model/localfit"
 	"consilium/node/study"
 	"consilium/node/tables"
 )

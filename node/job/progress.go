@@ -13,7 +13,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/node"
-	"consilium/node/internal/condition"
+	"consilium/node/health/condition"
 	"consilium/node/rounds"
 	"consilium/node/trainer"
 	"consilium/protocol"

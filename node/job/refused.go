@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/node/mappings"
 	"consilium/model/table"
 	"consilium/node/policy"
+	"consilium/node/tables/mappings"
 )
 
 // checkRefusedVariables returns a *policy.LimitError if the study reads something that this hospital refuses. It goes by the names

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"fmt"
 
-	"consilium/node/internal/binding"
-	"consilium/node/internal/restore"
 	"consilium/node/rounds"
+	"consilium/node/store/restore"
+	"consilium/node/tables/binding"
 	"consilium/protocol"
 )
 

@@ -15,12 +15,12 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/internal/binding"
 	"consilium/node/nodetest"
 	"consilium/node/record"
 	"consilium/node/rounds"
 	"consilium/node/store"
 	"consilium/node/study"
+	"consilium/node/tables/binding"
 	"consilium/protocol"
 )
 

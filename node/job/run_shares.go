@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"consilium/node"
-	"consilium/node/programs"
+	"consilium/node/mpc"
 	"consilium/node/results"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -20,7 +20,7 @@ import (
 // onShares computes on secret shares, with all hospitals.
 type onShares struct {
 	*run
-	mesh *programs.Mesh
+	mesh *mpc.Mesh
 
 	mu sync.Mutex
 	at Progress
@@ -28,7 +28,7 @@ type onShares struct {
 
 // onShares connects to the other hospitals, and reports progress while f computes.
 func (r *run) onShares(ctx context.Context, f func(ctx context.Context, s *onShares) ([]byte, error)) (*Outcome, error) {
-	s := &onShares{run: r, mesh: programs.ForStudy(r.hospital, r.Study.Computation()), at: Progress{OnShares: true}}
+	s := &onShares{run: r, mesh: mpc.ForStudy(r.hospital, r.Study.Computation()), at: Progress{OnShares: true}}
 	defer s.mesh.Close()
 	s.at.Smallest = r.hospital.Parties()
 	s.at.Last, s.at.Early = r.kind.last(r.Job)
@@ -130,13 +130,13 @@ func (sharedTask) run(ctx context.Context, r *run) (*Outcome, error) {
 	}
 
 	// The testnet's hook is installed before the mesh exists, so it reaches the mesh through this variable.
-	var mesh *programs.Mesh
+	var mesh *mpc.Mesh
 	if r.Shares != nil {
 		ctx = r.Shares(ctx, &part, func() { mesh.Abandon() })
 	}
 
 	var learned *learning.Result
-	var cost programs.Report
+	var cost mpc.Report
 	o, err := r.onShares(ctx, func(ctx context.Context, s *onShares) (_ []byte, err error) {
 		mesh = s.mesh
 		part.Tell = func(p learning.Progress) {
@@ -175,7 +175,7 @@ func (k sharedTask) write(p Place, folder string, s *study.Study, state []byte) 
 	if s.SharesSettings().Reveal != learning.RevealPredictions {
 		return k.task.write(p, folder, s, state)
 	}
-	learned, err := programs.Learned(node.StudyDir(p.Home, s.Hash()))
+	learned, err := mpc.Learned(node.StudyDir(p.Home, s.Hash()))
 	if err != nil || learned == nil {
 		return err
 	}
@@ -192,7 +192,7 @@ func (sharedQuestions) run(ctx context.Context, r *run) (*Outcome, error) {
 		return nil, err
 	}
 	var answered *asked.Result
-	var cost programs.Report
+	var cost mpc.Report
 	o, err := r.onShares(ctx, func(ctx context.Context, s *onShares) (_ []byte, err error) {
 		part.Tell = func(p asked.Progress) {
 			s.step(func(at *Progress) {

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"consilium/node"
-	"consilium/node/internal/attendance"
-	"consilium/node/internal/training"
+	"consilium/node/driver/attendance"
+	"consilium/node/results/training"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/tables"

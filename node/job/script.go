@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/footprint"
-	"consilium/internal/node/lastrun"
+	"consilium/node/trainer/footprint"
+	"consilium/node/trainer/lastrun"
 )
 
 // markLastRun notes that a script is to run again after the training that this hospital now begins or resumes.

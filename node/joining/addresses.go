@@ -5,9 +5,9 @@ import (
 	"io"
 
 	"consilium/node/frame"
-	"consilium/node/internal/addrbook"
 	"consilium/node/invitation"
 	"consilium/node/roster"
+	"consilium/node/roster/addrbook"
 )
 
 // A roster keeps the addresses with which its members joined, and members learn later ones from each other. A new member may reach

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/keyrequest"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
 	"consilium/node/invitation"
-	"consilium/node/programs"
+	"consilium/node/invitation/keyrequest"
+	"consilium/node/mpc"
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/protocol/keygen"
@@ -24,10 +24,10 @@ import (
 // can neither start nor resume a study under the old roster. At a member that will not hold the key it does nothing else.
 type attempt struct {
 	terms  keyrequest.Terms
-	mesh   *programs.Mesh // nil at a member that will not hold the key
+	mesh   *mpc.Mesh // nil at a member that will not hold the key
 	cancel context.CancelFunc
 	done   chan struct{}
-	report *programs.KeyReport // valid once done is closed
+	report *mpc.KeyReport // valid once done is closed
 	err    error               // likewise
 
 	mu              sync.Mutex
@@ -45,7 +45,7 @@ func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *at
 	}
 
 	ctx, cancel := context.WithCancel(ctx)
-	a := &attempt{terms: terms, mesh: programs.ForKeyHolders(k.hospital), cancel: cancel, done: make(chan struct{})}
+	a := &attempt{terms: terms, mesh: mpc.ForKeyHolders(k.hospital), cancel: cancel, done: make(chan struct{})}
 	if a.mesh == nil {
 		k.awaitsHolders.Store(true)
 		context.AfterFunc(ctx, func() { close(a.done) })
@@ -57,7 +57,7 @@ func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *at
 		defer a.mesh.Close() // delivers this hospital's last messages
 
 		a.err = k.runCeremony(ctx, a)
-		if errors.Is(a.err, context.Canceled) || errors.Is(a.err, programs.ErrMeshClosed) {
+		if errors.Is(a.err, context.Canceled) || errors.Is(a.err, mpc.ErrMeshClosed) {
 			a.err = nil
 		}
 	}()

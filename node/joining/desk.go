@@ -11,12 +11,12 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/internal/node/ipc"
 	"consilium/node"
 	"consilium/node/frame"
-	"consilium/node/internal/streams"
 	"consilium/node/invitation"
+	"consilium/node/ipc"
 	"consilium/node/roster"
+	"consilium/node/streams"
 )
 
 const (

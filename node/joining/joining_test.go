@@ -11,16 +11,16 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/ipc"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/ports"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
+	"consilium/node/ipc"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
+	"consilium/testnet/ports"
 )
 
 func TestMain(m *testing.M) { nodetest.Main(m) }

@@ -6,14 +6,14 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
-	"consilium/node/programs"
+	"consilium/node/invitation/keyrequest"
+	"consilium/node/mpc"
 	"consilium/paillier"
 )
 
@@ -106,7 +106,7 @@ func makeKeyAlone(t *testing.T, h *hospital) string {
 	open, err := node.Open(h.home, node.Options{})
 	require.NoError(t, err)
 	defer open.Close()
-	mesh := programs.New(open)
+	mesh := mpc.New(open)
 	defer mesh.Close()
 	require.NoError(t, open.Listen())
 

@@ -11,7 +11,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node"
-	"consilium/node/internal/streams"
+	"consilium/node/streams"
 	"consilium/protocol"
 )
 

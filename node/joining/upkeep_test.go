@@ -12,15 +12,15 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/node/ipc"
-	"consilium/internal/node/keyrequest"
-	"consilium/internal/node/removal"
 	"consilium/internal/test/await"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
+	"consilium/node/invitation/keyrequest"
+	"consilium/node/ipc"
 	"consilium/node/nodetest"
+	"consilium/node/roster/removal"
 )
 
 // runIdleMembers runs n members in virtual time, and returns when their loops have just begun to wait for a wake-up.

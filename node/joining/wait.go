@@ -10,11 +10,11 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
-	"consilium/node/internal/addrbook"
-	"consilium/node/internal/streams"
 	"consilium/node/invitation"
 	"consilium/node/roster"
+	"consilium/node/roster/addrbook"
 	"consilium/node/store"
+	"consilium/node/streams"
 )
 
 const (

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/na"
-	"consilium/internal/model/recoding"
+	"consilium/model/na"
+	"consilium/model/recoding"
 	"consilium/node/store"
 )
 

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/internal/model/na"
-	"consilium/internal/model/recoding"
-	"consilium/node/internal/recollect"
+	"consilium/model/na"
+	"consilium/model/recoding"
+	"consilium/node/memory/recollect"
 	"consilium/node/store"
 )
 

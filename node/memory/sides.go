@@ -3,7 +3,7 @@ package memory
 import (
 	"slices"
 
-	"consilium/internal/model/holdout"
+	"consilium/model/holdout"
 	"consilium/node/policy"
 	"consilium/node/store"
 )

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/holdout"
-	"consilium/internal/model/na"
 	"consilium/internal/test/require"
+	"consilium/model/holdout"
+	"consilium/model/na"
 	"consilium/node/policy"
 )
 

@@ -15,10 +15,10 @@ import (
 	"github.com/marcopolo/simnet"
 
 	"consilium/internal/base/socket"
-	"consilium/internal/node/simhost"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"
+	"consilium/node/simhost"
 	"consilium/protocol"
 )
 

@@ -13,8 +13,8 @@ import (
 	"syscall"
 	"time"
 
-	"consilium/internal/node/health"
 	"consilium/node"
+	"consilium/node/health"
 )
 
 const (

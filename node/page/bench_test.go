@@ -11,19 +11,19 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/job"
 	"consilium/node/memory"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/results"
 	"consilium/node/service"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
+	"consilium/testnet/processor"
 )
 
 // BenchmarkPages measures the processor time of a page at a hospital with many finished studies, of 30 rounds each.

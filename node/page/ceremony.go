@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/keyrequest"
+	"consilium/node/invitation/keyrequest"
 )
 
 // ceremony returns the start page's sentences about a distributed Paillier key generation. There are none unless this hospital has

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/documents"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/documents"
+	"consilium/node/study/proposal"
 )
 
 func TestThePageAsksForTheConsentToRevealAHospitalsTotals(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 // decide carries out a person's decision about the study on the page. For a rejection without a reason it shows the page that

@@ -14,9 +14,9 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/documents"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/documents"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

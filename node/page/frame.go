@@ -13,9 +13,9 @@ import (
 
 	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
-	"consilium/internal/node/evidence"
-	"consilium/node/internal/disk"
+	"consilium/node/disk"
 	"consilium/node/service"
+	"consilium/node/store/evidence"
 )
 
 //go:embed views/*.html.tmpl

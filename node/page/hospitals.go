@@ -11,9 +11,9 @@ import (
 
 	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
-	"consilium/internal/node/health"
-	"consilium/node/proposal"
+	"consilium/node/health"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 type hospitalsView struct {

@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/health"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 func TestHospitalsShowSinceWhenRouteAndVersion(t *testing.T) {

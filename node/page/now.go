@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/health"
-	"consilium/internal/node/resultdir"
-	"consilium/node/proposal"
+	"consilium/model/curve"
+	"consilium/node/health"
+	"consilium/node/results/resultdir"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 type nowView struct {

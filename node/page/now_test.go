@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/node/health"
-	"consilium/internal/node/keyrequest"
-	"consilium/node/proposal"
+	"consilium/model/curve"
+	"consilium/node/health"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 func TestPausedStudyPromisesNothing(t *testing.T) {

@@ -15,14 +15,14 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/scryptcost"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/scryptcost"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 var fullWork = scryptcost.SignIn

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/register"
 	"consilium/node/record"
+	"consilium/node/record/register"
+	"consilium/node/study/catalogue"
 )
 
 func TestOnlyARejectionIsShownAsOne(t *testing.T) {

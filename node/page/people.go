@@ -19,7 +19,7 @@ import (
 	"golang.org/x/crypto/scrypt"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/scryptcost"
+	"consilium/node/scryptcost"
 	"consilium/node/study"
 )
 

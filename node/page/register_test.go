@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/register"
 	"consilium/internal/test/require"
 	"consilium/node/record"
+	"consilium/node/record/register"
 	"consilium/node/tables"
 )
 

@@ -10,16 +10,16 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/model/localfit"
-	"consilium/internal/model/outofrange"
-	"consilium/internal/model/verdict"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/resultdir"
 	"consilium/model/analysis"
+	"consilium/model/curve"
+	"consilium/model/localfit"
+	"consilium/model/outofrange"
 	"consilium/model/report"
-	"consilium/node/internal/attendance"
+	"consilium/model/verdict"
+	"consilium/node/driver/attendance"
+	"consilium/node/results/resultdir"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
 )
 
 type resultsView struct {

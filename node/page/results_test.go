@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/model/localfit"
 	"consilium/internal/test/require"
+	"consilium/model/localfit"
 	"consilium/node/results"
 	"consilium/node/service"
 )

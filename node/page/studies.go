@@ -4,9 +4,9 @@ import (
 	"net/http"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 )
 
 // studyLine is a study in a list.

@@ -11,15 +11,15 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/model/outofrange"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/health"
+	"consilium/model/curve"
+	"consilium/model/outofrange"
 	"consilium/model/plain"
-	"consilium/node/proposal"
+	"consilium/node/health"
 	"consilium/node/record"
 	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 )
 
 // studyView is the page of a study: what an approver reads before deciding, and its state afterwards.

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/node/trainer"
 )
 

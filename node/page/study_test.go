@@ -4,10 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/health"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/health"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 func TestARunningStudyNamesItsStragglers(t *testing.T) {

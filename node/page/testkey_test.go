@@ -8,7 +8,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/identity"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/protocol/protocoltest"
 )
 

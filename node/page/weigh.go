@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/recoding"
-	"consilium/internal/node/catalogue"
 	"consilium/model/plain"
+	"consilium/model/recoding"
 	"consilium/node/memory"
 	"consilium/node/service"
+	"consilium/node/study/catalogue"
 	"consilium/protocol"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/internal/node/auditlog"
-	"consilium/internal/node/recordfile"
+	"consilium/node/record/auditlog"
+	"consilium/node/record/recordfile"
 )
 
 // Kind says what happened.

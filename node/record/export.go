@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/node/auditlog"
-	"consilium/internal/node/recordfile"
-	"consilium/internal/node/resultdir"
-	"consilium/node/internal/restore"
+	"consilium/node/record/auditlog"
+	"consilium/node/record/recordfile"
+	"consilium/node/results/resultdir"
+	"consilium/node/store/restore"
 )
 
 //go:embed verify.sh

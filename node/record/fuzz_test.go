@@ -9,8 +9,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"consilium/internal/node/recordfile"
 	"consilium/internal/test/require"
+	"consilium/node/record/recordfile"
 )
 
 // FuzzRecord: a node can start on any file, and continues the record. Lines that the node did not write are not accepted.

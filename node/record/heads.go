@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/recordfile"
 	"consilium/node/identity"
+	"consilium/node/record/recordfile"
 )
 
 // HeadsFile, beside the record, has the heads that Confirm keeps.

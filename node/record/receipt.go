@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/auditlog"
+	"consilium/node/record/auditlog"
 )
 
 // studyEvents collects the events of one study, for its receipt.

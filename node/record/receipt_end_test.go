@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/auditlog"
+	"consilium/node/record/auditlog"
 )
 
 func TestAHospitalsPartEndsWithItsNo(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/recordfile"
 	"consilium/internal/test/require"
+	"consilium/node/record/recordfile"
 )
 
 func some[T any](v T) *T { return &v }

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"strings"
 
-	"consilium/internal/node/recordfile"
+	"consilium/node/record/recordfile"
 )
 
 // sharedRecordsUntil050 recognises the rounds in which releases up to 0.5.0, which lack Event.Records, sent secret shares of records:

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/recordfile"
 	"consilium/internal/test/require"
+	"consilium/node/record/recordfile"
 )
 
 // The hospital reads its private values, also after a power cut has torn the file of salts. An export has none of them.

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"consilium/internal/node/auditlog"
-	"consilium/internal/node/recordfile"
-	"consilium/node/internal/restore"
+	"consilium/node/record/auditlog"
+	"consilium/node/record/recordfile"
+	"consilium/node/store/restore"
 )
 
 // Verdict is the result of Verify.

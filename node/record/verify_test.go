@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/recordfile"
 	"consilium/internal/test/require"
 	"consilium/node/identity"
+	"consilium/node/record/recordfile"
 )
 
 // TestEveryChangedByteIsFound changes and removes every byte of a record, and inserts another one before it. Verify

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/auditlog"
+	"consilium/node/record/auditlog"
 )
 
 // Sentence describes the event in plain English.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/auditlog"
 	"consilium/internal/test/require"
+	"consilium/node/record/auditlog"
 )
 
 func at(hour, minute int) time.Time { return time.Date(2026, 5, 3, hour, minute, 0, 0, time.UTC) }

@@ -12,12 +12,12 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
-	"consilium/internal/model/curve"
-	"consilium/internal/model/effects"
 	"consilium/model/analysis"
+	"consilium/model/curve"
+	"consilium/model/effects"
 	"consilium/model/fitted"
 	"consilium/model/report"
-	"consilium/node/internal/modelfile"
+	"consilium/node/results/modelfile"
 )
 
 // summary is results.json: the same at all hospitals, apart from last digits that depend on the processor.

@@ -3,7 +3,7 @@ package results
 import (
 	"path/filepath"
 
-	"consilium/node/internal/modelfile"
+	"consilium/node/results/modelfile"
 	"consilium/node/study"
 	"consilium/node/trainer"
 )

@@ -13,7 +13,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
-	"consilium/node/internal/modelfile"
+	"consilium/node/results/modelfile"
 	"consilium/node/trainer"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"consilium/model"
 	"consilium/node"
-	"consilium/node/internal/driver"
-	"consilium/node/internal/outage"
+	"consilium/node/driver"
 	"consilium/node/study"
+	"consilium/node/trainer/outage"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )

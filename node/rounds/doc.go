@@ -9,7 +9,7 @@
 //
 // # Files
 //
-// The event loop, the network and the disk are in node/internal/driver.
+// The event loop, the network and the disk are in node/driver.
 //
 //   - node, config: the node, and how a study and its Work are presented to the driver.
 //   - work, vector, questions, external, private_network: the interface Work and its implementations.

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"consilium/node/driver"
 	"consilium/node/identity"
-	"consilium/node/internal/driver"
 	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/scheme"

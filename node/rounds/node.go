@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"consilium/node"
-	"consilium/node/internal/driver"
+	"consilium/node/driver"
 	"consilium/protocol"
 )
 

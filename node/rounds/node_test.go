@@ -13,13 +13,13 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/await"
 	"consilium/model"
-	"consilium/node/internal/driver"
-	"consilium/node/internal/released"
+	"consilium/model/curve"
+	"consilium/node/driver"
+	"consilium/node/migrate/released"
+	"consilium/node/mpc"
 	"consilium/node/nodetest"
-	"consilium/node/programs"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/interactive"
@@ -136,7 +136,7 @@ func TestHospitalsComputeBesideTheirRounds(t *testing.T) {
 			return nil, err
 		}
 		defer h.Close()
-		mesh := programs.New(h)
+		mesh := mpc.New(h)
 		defer mesh.Close()
 		cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
 			if round != 1 {

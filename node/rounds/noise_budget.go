@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"consilium/node/budget"
-	"consilium/node/internal/charges"
+	"consilium/node/budget/charges"
 )
 
 // chargeBudget charges a training with differential privacy to the home's budget, before anything is computed. It does so once,

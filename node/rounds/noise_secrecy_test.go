@@ -10,7 +10,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/internal/test/secrecy"
 	"consilium/model/privacy"
-	"consilium/node/internal/driver"
+	"consilium/node/driver"
 	"consilium/node/study"
 	"consilium/protocol"
 )

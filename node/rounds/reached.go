@@ -1,11 +1,11 @@
 package rounds
 
 import (
-	"consilium/internal/model/curve"
 	"consilium/model/analysis"
+	"consilium/model/curve"
 	"consilium/model/table"
-	"consilium/node/internal/driver"
-	"consilium/node/internal/released"
+	"consilium/node/driver"
+	"consilium/node/migrate/released"
 	"consilium/node/study"
 	"consilium/protocol"
 )

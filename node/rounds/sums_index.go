@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/node/outline"
+	"consilium/node/record/outline"
 	"consilium/node/store"
 )
 

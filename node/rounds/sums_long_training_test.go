@@ -13,7 +13,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/backup"
-	"consilium/node/internal/driver"
+	"consilium/node/driver"
 	"consilium/node/store"
 	"consilium/protocol"
 )

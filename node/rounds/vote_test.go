@@ -11,10 +11,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
+	"consilium/model/curve"
 	"consilium/model/table"
 	"consilium/node/store"
 	"consilium/node/study"

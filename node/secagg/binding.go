@@ -6,7 +6,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node"
-	"consilium/node/internal/driver"
+	"consilium/node/driver"
 	"consilium/node/store"
 	"consilium/protocol"
 )

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"consilium/node"
+	"consilium/node/driver"
 	"consilium/node/identity"
-	"consilium/node/internal/driver"
 	"consilium/node/roster"
 	"consilium/protocol"
 	"consilium/protocol/scheme"

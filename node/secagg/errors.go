@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/node/internal/driver"
+	"consilium/node/driver"
 )
 
 // Errors of [Join] and [Peer.Sum], for [errors.Is].

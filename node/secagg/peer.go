@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"consilium/node"
-	"consilium/node/internal/driver"
-	"consilium/node/internal/feature"
+	"consilium/node/driver"
+	"consilium/node/feature"
 	"consilium/protocol"
 )
 

@@ -14,7 +14,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/node/simhost"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -22,6 +21,7 @@ import (
 	"consilium/node/identity"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
+	"consilium/node/simhost"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 )

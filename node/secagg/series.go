@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/node/internal/driver"
+	"consilium/node/driver"
 	"consilium/protocol"
 )
 

@@ -17,10 +17,10 @@ import (
 
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
-	"consilium/internal/node/ipc"
-	"consilium/internal/node/removal"
 	"consilium/node"
 	"consilium/node/invitation"
+	"consilium/node/ipc"
+	"consilium/node/roster/removal"
 )
 
 // Client calls the API of a home's running node over its Unix socket.

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"consilium/internal/base/socket"
-	"consilium/internal/node/ipc"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/ipc"
 )
 
 // A command does not wait for ever for a node that is frozen.

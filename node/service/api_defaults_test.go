@@ -13,7 +13,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 func TestAProposalGetsOnlyTheKeysThatAllMembersRead(t *testing.T) {

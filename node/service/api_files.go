@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/strict"
-	"consilium/node/documents"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/documents"
+	"consilium/node/study/proposal"
 )
 
 // Files returns the files of a study as they were proposed, including the source of any training program.

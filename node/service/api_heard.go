@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/node/catalogue"
-	"consilium/node/proposal"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

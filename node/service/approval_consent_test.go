@@ -10,8 +10,8 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/proposal"
 )
 
 // TestApprovalNamesItsConsents: a study that shows one hospital's own totals takes a yes that says so, at every hospital,

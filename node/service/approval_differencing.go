@@ -14,16 +14,16 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/node/frame"
 	"consilium/node/identity"
-	"consilium/node/internal/repeat"
-	"consilium/node/internal/streams"
 	"consilium/node/job"
-	"consilium/node/proposal"
+	"consilium/node/repeat"
 	"consilium/node/rounds"
 	"consilium/node/store"
+	"consilium/node/streams"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -11,8 +11,8 @@ import (
 	"consilium/internal/test/cases"
 	"consilium/internal/test/require"
 	"consilium/node/identity"
-	"consilium/node/proposal"
 	"consilium/node/store"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

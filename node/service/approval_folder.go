@@ -7,14 +7,14 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/reads"
-	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
+	"consilium/node/trainer/reads"
 )
 
 // folderChoice is a hospital's choice of the folder that a study's program reads. Nothing in a proposal can make that choice.

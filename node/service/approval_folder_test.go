@@ -10,13 +10,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/node/reads"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/proposal"
 	"consilium/node/trainer"
+	"consilium/node/trainer/reads"
 	"consilium/node/trainer/trainertest"
 )
 

@@ -2,7 +2,7 @@ package service
 
 import (
 	"consilium/node/policy"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // approveAsHelper automatically approves the studies in which this member only helps to compute and contributes no patients, if its

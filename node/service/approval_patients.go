@@ -9,15 +9,15 @@ import (
 	"sync"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/outcome"
-	"consilium/internal/model/outofrange"
+	"consilium/model/outcome"
+	"consilium/model/outofrange"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"
-	"consilium/node/internal/charges"
+	"consilium/node/budget/charges"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/model/outofrange"
-	"consilium/internal/node/resultdir"
 	"consilium/internal/test/require"
+	"consilium/model/outofrange"
 	"consilium/node/job"
-	"consilium/node/proposal"
+	"consilium/node/results/resultdir"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

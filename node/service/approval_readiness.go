@@ -5,10 +5,10 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/readiness"
-	"consilium/internal/node/reads"
 	"consilium/node"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
+	"consilium/node/trainer/readiness"
+	"consilium/node/trainer/reads"
 )
 
 // A preflight is repeated after this time, or after preflightFactor times as long as it took. The page asks every second.

@@ -7,7 +7,7 @@ import (
 
 	"consilium/node/job"
 	"consilium/node/policy"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

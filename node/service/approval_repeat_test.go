@@ -7,10 +7,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/node/defaults"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/defaults"
+	"consilium/node/study/proposal"
 )
 
 func filesOf(name, text string) map[string][]byte {

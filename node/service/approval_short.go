@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 )
 
 // tableDetails matches the rows and the checksum at the end of a snapshot's description.

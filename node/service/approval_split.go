@@ -1,7 +1,7 @@
 package service
 
 import (
-	"consilium/internal/model/holdout"
+	"consilium/model/holdout"
 	"consilium/model/table"
 	"consilium/node/job"
 	"consilium/node/rounds"

@@ -10,7 +10,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

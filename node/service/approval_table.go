@@ -7,14 +7,14 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/snapshot"
 	"consilium/node"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
+	"consilium/node/tables/snapshot"
 )
 
 // describeTable fills in which version of this hospital's table a study reads, and returns the line about its patients. For a study that

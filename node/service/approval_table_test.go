@@ -9,10 +9,10 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/model/outofrange"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/model/outofrange"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

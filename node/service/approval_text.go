@@ -15,10 +15,10 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

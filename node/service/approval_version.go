@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sync"
 
-	"consilium/internal/node/auditlog"
-	"consilium/internal/node/catalogue"
 	"consilium/node/job"
 	"consilium/node/record"
+	"consilium/node/record/auditlog"
+	"consilium/node/study/catalogue"
 )
 
 // An approval is for the version of the table that the approver saw. A study reads the version that is current at its start, so the

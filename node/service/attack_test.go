@@ -20,9 +20,9 @@ import (
 	"consilium/node"
 	"consilium/node/frame"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/protocol"
 )

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"fmt"
 
-	"consilium/internal/node/noticelog"
 	"consilium/node"
-	"consilium/node/internal/lifecycle"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/roster"
+	"consilium/node/service/lifecycle"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

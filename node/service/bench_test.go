@@ -9,10 +9,10 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/model/table"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
+	"consilium/testnet/processor"
 )
 
 // wide is a table of 180,000 patients and 20 columns, and a study that asks about all of these.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"consilium/internal/node/catalogue"
-	"consilium/node/proposal"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 )
 
 // catalogue returns the studies of all epochs, and this hospital's drafts. It runs in the main loop.

@@ -10,13 +10,13 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/node/snapshot"
-	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/job"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
+	"consilium/node/tables/snapshot"
 )
 
 // inLaterWeeks runs a test in virtual time, on three hospitals that have tables and write real results.

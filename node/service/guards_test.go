@@ -8,13 +8,13 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/reads"
-	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
-	"consilium/node/internal/blob"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/blob"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
+	"consilium/node/trainer/reads"
 	"consilium/protocol"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // A hospital that was away while another one proposed more studies than it may replace in an hour, all of which are

@@ -12,11 +12,11 @@ import (
 	"strconv"
 	"time"
 
-	"consilium/node/documents"
-	"consilium/node/internal/blob"
-	"consilium/node/internal/lifecycle"
-	"consilium/node/proposal"
+	"consilium/node/service/lifecycle"
 	"consilium/node/study"
+	"consilium/node/study/blob"
+	"consilium/node/study/documents"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

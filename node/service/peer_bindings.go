@@ -6,11 +6,11 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
-	"consilium/node/internal/binding"
-	"consilium/node/internal/restore"
-	"consilium/node/internal/streams"
 	"consilium/node/job"
+	"consilium/node/store/restore"
+	"consilium/node/streams"
 	"consilium/node/tables"
+	"consilium/node/tables/binding"
 	"consilium/protocol"
 )
 

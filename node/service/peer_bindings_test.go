@@ -12,9 +12,9 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/backup"
-	"consilium/node/internal/binding"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
+	"consilium/node/tables/binding"
 )
 
 // addTable gives a hospital a new snapshot with so many patients.

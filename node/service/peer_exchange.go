@@ -13,9 +13,9 @@ import (
 
 	"consilium/node"
 	"consilium/node/frame"
-	"consilium/node/internal/streams"
-	"consilium/node/proposal"
+	"consilium/node/streams"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

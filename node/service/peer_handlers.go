@@ -6,10 +6,10 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
-	"consilium/node/internal/attachments"
-	"consilium/node/internal/binding"
-	"consilium/node/internal/stopped"
-	"consilium/node/internal/streams"
+	"consilium/node/results/stopped"
+	"consilium/node/service/attachments"
+	"consilium/node/streams"
+	"consilium/node/tables/binding"
 	"consilium/protocol"
 )
 

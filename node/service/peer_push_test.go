@@ -12,8 +12,8 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/require"
 	"consilium/node/frame"
-	"consilium/node/internal/streams"
-	"consilium/node/proposal"
+	"consilium/node/streams"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -10,9 +10,9 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/frame"
-	"consilium/node/internal/streams"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/streams"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node"
-	"consilium/node/internal/feature"
-	"consilium/node/proposal"
+	"consilium/node/feature"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -9,9 +9,9 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 )
 
 // A hospital of a version that computes a study differently, and says nothing of that, as 0.1.0 does, hears of no

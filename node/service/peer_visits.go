@@ -4,9 +4,9 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/newstudy"
-	"consilium/node/internal/feature"
-	"consilium/node/proposal"
+	"consilium/node/feature"
+	"consilium/node/study/newstudy"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -9,7 +9,7 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // The others hear of a draft when a person here has approved it, and not before; its hash stays.

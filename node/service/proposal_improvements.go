@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/node/internal/feature"
-	"consilium/node/proposal"
+	"consilium/node/feature"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/node/trainer"
 	"consilium/protocol"
 )

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/node/internal/blob"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/blob"
+	"consilium/node/study/proposal"
 	"consilium/node/trainer"
 	"consilium/protocol"
 )

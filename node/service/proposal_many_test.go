@@ -11,7 +11,7 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // use is what a process takes from its machine.

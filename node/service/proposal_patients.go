@@ -4,13 +4,13 @@ import (
 	"context"
 	"fmt"
 
-	"consilium/internal/node/packcheck"
-	"consilium/internal/node/snapshot"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
+	"consilium/node/tables/snapshot"
 	"consilium/node/trainer"
+	"consilium/node/trainer/packcheck"
 )
 
 // checkPack refuses to send a program whose files contain this hospital's patients. In a testnet it only warns. The warnings

@@ -10,7 +10,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/job"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"

@@ -1,9 +1,9 @@
 package service
 
 import (
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/newstudy"
-	"consilium/node/internal/feature"
+	"consilium/node/feature"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/newstudy"
 )
 
 // describeColluders says what the key colluders would buy a study, or returns "".

@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

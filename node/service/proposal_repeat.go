@@ -12,10 +12,10 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/newstudy"
 	"consilium/model/table"
-	"consilium/node/proposal"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/newstudy"
+	"consilium/node/study/proposal"
 )
 
 // findOrPrepare returns the latest stored study that answers a request. If there is none it returns nil, after adding this hospital's

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // Release 0.2.0 accepted glmer with differential privacy, which this one refuses. A home that holds such a study must go on

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"strings"
 
-	"consilium/internal/node/catalogue"
-	"consilium/node/internal/blob"
-	"consilium/node/internal/modelfile"
-	"consilium/node/proposal"
 	"consilium/node/results"
+	"consilium/node/results/modelfile"
 	"consilium/node/study"
+	"consilium/node/study/blob"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/results"
+	"consilium/node/study/proposal"
 )
 
 func TestValidationKnowsTheTrainingPatients(t *testing.T) {

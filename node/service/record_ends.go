@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/noticelog"
-	"consilium/node/internal/restore"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/store/restore"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

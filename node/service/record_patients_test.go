@@ -10,8 +10,8 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/policy"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

@@ -11,14 +11,14 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/auditlog"
-	"consilium/internal/node/evidence"
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/record/auditlog"
 	"consilium/node/store"
+	"consilium/node/store/evidence"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 )
 
 // lines counts the lines of a kind that hospital i has recorded about the action of a hospital.

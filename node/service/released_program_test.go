@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/internal/feature"
+	"consilium/node/feature"
 	"consilium/node/study"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 func TestAScalerKeepsItsEarlierChecksBesideAMemberOn0150(t *testing.T) {

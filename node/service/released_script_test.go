@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 func TestAProposalNamesTheMemberThatCannotFollowAScript(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -15,12 +15,12 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/resultdir"
-	"consilium/internal/node/studyfiles"
-	"consilium/node/internal/attendance"
-	"consilium/node/internal/streams"
-	"consilium/node/proposal"
+	"consilium/node/driver/attendance"
+	"consilium/node/results/resultdir"
 	"consilium/node/roster"
+	"consilium/node/streams"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

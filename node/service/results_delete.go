@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/noticelog"
-	"consilium/internal/node/studyfiles"
 	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

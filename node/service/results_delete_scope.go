@@ -7,15 +7,15 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/lastrun"
-	"consilium/internal/node/resultdir"
-	"consilium/internal/node/studyfiles"
 	"consilium/node"
-	"consilium/node/internal/attachments"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/results"
+	"consilium/node/results/resultdir"
+	"consilium/node/service/attachments"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 	"consilium/node/trainer"
+	"consilium/node/trainer/lastrun"
 )
 
 // deletion decides which files the deletion of a study covers, and removes them. Its methods run outside the main loop, under the lock

@@ -11,13 +11,13 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/long"
 	"consilium/internal/test/mounting"
 	"consilium/internal/test/require"
-	"consilium/node/internal/lifecycle"
 	"consilium/node/nodetest"
 	"consilium/node/record"
+	"consilium/node/service/lifecycle"
+	"consilium/node/study/studyfiles"
 )
 
 // finished runs a small study among three hospitals, and returns the first one's folder of results.

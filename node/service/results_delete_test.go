@@ -10,12 +10,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/documents"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/documents"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 )
 
 func (f *federation) delete(i int, name string, confirmed bool) (d studyfiles.Deletion, err error) {

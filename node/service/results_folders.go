@@ -10,13 +10,13 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
-	"consilium/internal/node/resultdir"
-	"consilium/internal/node/studyfiles"
 	"consilium/node"
-	"consilium/node/internal/stopped"
-	"consilium/node/internal/training"
-	"consilium/node/proposal"
+	"consilium/node/results/resultdir"
+	"consilium/node/results/stopped"
+	"consilium/node/results/training"
 	"consilium/node/roster"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 )
 
 // resultFolders writes the folders under results/. Its methods run outside the main loop.

@@ -8,10 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/model/curve"
+	"consilium/node/study/proposal"
 )
 
 // The outcome follows from the input, so every round improves the model, whichever test patients the hospitals draw.

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/model/localfit"
-	"consilium/internal/node/resultdir"
 	"consilium/internal/test/require"
+	"consilium/model/localfit"
 	"consilium/node/job"
-	"consilium/node/proposal"
+	"consilium/node/results/resultdir"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

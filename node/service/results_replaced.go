@@ -8,9 +8,9 @@ import (
 	"strconv"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/resultdir"
-	"consilium/internal/node/studyfiles"
-	"consilium/node/proposal"
+	"consilium/node/results/resultdir"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 )
 
 // People may have used the model of a stopped training, so its results are copied before another hospital's model takes their place.

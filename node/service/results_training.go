@@ -8,12 +8,12 @@ import (
 	"time"
 
 	"consilium/internal/base/panics"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/resultdir"
-	"consilium/node/internal/training"
-	"consilium/node/proposal"
+	"consilium/model/curve"
+	"consilium/node/results/resultdir"
+	"consilium/node/results/training"
 	"consilium/node/rounds"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"consilium/internal/base/panics"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/lastrun"
-	"consilium/internal/node/studyfiles"
+	"consilium/model/curve"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/rounds"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
+	"consilium/node/trainer/lastrun"
 	"consilium/protocol"
 )
 

@@ -8,15 +8,15 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/lastrun"
-	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 	"consilium/node/trainer"
+	"consilium/node/trainer/lastrun"
 	"consilium/node/trainer/trainertest"
 )
 

@@ -9,12 +9,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/node/job"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 func (f *federation) awaitReport(i int, hash, text string) curve.Report {

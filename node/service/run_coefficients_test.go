@@ -12,10 +12,10 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/store"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

@@ -5,12 +5,12 @@ import (
 	"errors"
 
 	"consilium/internal/base/panics"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/studyfiles"
 	"consilium/model/analysis"
+	"consilium/model/curve"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/rounds"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 )
 
 // A network's results compare it with a baseline that has learned from this hospital's patients alone. That trains beside the rounds, and

@@ -13,11 +13,11 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/node/job"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // H4 misses the end, and so trains its baseline after it has fetched the result.

@@ -7,7 +7,7 @@ import (
 
 	"consilium/internal/base/panics"
 	"consilium/model/analysis"
-	"consilium/node/internal/training"
+	"consilium/node/results/training"
 	"consilium/node/rounds"
 )
 

@@ -12,8 +12,8 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/job"
 	"consilium/node/policy"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"consilium/internal/node/noticelog"
-	"consilium/node/internal/lifecycle"
-	"consilium/node/proposal"
+	"consilium/node/service/lifecycle"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 )
 
 // lifeOf returns the life of a study of any epoch. It runs in the main loop.

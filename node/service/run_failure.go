@@ -8,15 +8,15 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/budget"
-	"consilium/node/internal/binding"
-	"consilium/node/internal/lifecycle"
-	"consilium/node/internal/outage"
-	"consilium/node/internal/repeat"
+	"consilium/node/mpc"
 	"consilium/node/policy"
-	"consilium/node/programs"
-	"consilium/node/proposal"
+	"consilium/node/repeat"
 	"consilium/node/roster"
 	"consilium/node/rounds"
+	"consilium/node/service/lifecycle"
+	"consilium/node/study/proposal"
+	"consilium/node/tables/binding"
+	"consilium/node/trainer/outage"
 	"consilium/protocol"
 )
 
@@ -48,7 +48,7 @@ func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
 	var set *rounds.SetError
 
 	// A partner that gives up a computation on shares decides for itself, since only it knows whether a shortage was the cause.
-	var ended *programs.EndedError
+	var ended *mpc.EndedError
 	isPartnersFailure := errors.As(err, &ended) && !ended.Finished
 
 	switch {

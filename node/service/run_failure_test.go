@@ -16,12 +16,12 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/internal/lifecycle"
 	"consilium/node/job"
-	"consilium/node/programs"
-	"consilium/node/proposal"
+	"consilium/node/mpc"
 	"consilium/node/rounds"
+	"consilium/node/service/lifecycle"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 
@@ -173,7 +173,7 @@ func TestAShortageMakesNoStudyGiveWay(t *testing.T) {
 }
 
 func TestAPartnersFailureMakesNoHospitalWithdraw(t *testing.T) {
-	checkThatAStudyOutlasts(t, &programs.EndedError{Party: 2, Hospital: "h2"})
+	checkThatAStudyOutlasts(t, &mpc.EndedError{Party: 2, Hospital: "h2"})
 }
 
 // checkThatAStudyOutlasts lets a study fail while another waits. Its first failures have another cause, and use up the attempts.

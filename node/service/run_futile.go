@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

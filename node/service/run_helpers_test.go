@@ -15,8 +15,8 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/protocol"
 )

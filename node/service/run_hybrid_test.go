@@ -12,7 +12,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/identity"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 	"consilium/paillier/testkey"

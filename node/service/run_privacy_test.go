@@ -13,7 +13,6 @@ import (
 
 	"filippo.io/age"
 
-	"consilium/internal/node/defaults"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -21,7 +20,8 @@ import (
 	"consilium/node/backup"
 	"consilium/node/budget"
 	"consilium/node/policy"
-	"consilium/node/proposal"
+	"consilium/node/study/defaults"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/protocol"
 )

@@ -17,7 +17,7 @@ import (
 	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/policy"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/protocol"
 )

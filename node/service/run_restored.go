@@ -2,8 +2,8 @@ package service
 
 import (
 	"consilium/node"
-	"consilium/node/internal/restore"
-	"consilium/node/proposal"
+	"consilium/node/store/restore"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

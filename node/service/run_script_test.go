@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/lastrun"
-	"consilium/internal/node/modeluse"
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/job"
+	"consilium/node/results/modeluse"
 	"consilium/node/trainer"
+	"consilium/node/trainer/lastrun"
 	"consilium/node/trainer/trainertest"
 )
 

@@ -14,9 +14,9 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/node/policy"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
 

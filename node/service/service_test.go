@@ -22,10 +22,10 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/job"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/rounds"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/withdrawal"
-	"consilium/node/internal/restore"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/store/restore"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
+	"consilium/node/study/withdrawal"
 	"consilium/protocol"
 )
 

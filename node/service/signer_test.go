@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 )
 
 // editLines rewrites a file line by line.

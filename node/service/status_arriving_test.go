@@ -9,8 +9,8 @@ import (
 
 	"consilium/internal/test/await"
 	"consilium/node/job"
-	"consilium/node/proposal"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 )
 
 // TestArriving: only a hospital that takes part waits for results, and only until it has them.

@@ -9,13 +9,13 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/health"
-	"consilium/internal/node/noticelog"
 	"consilium/node"
-	"consilium/node/internal/condition"
-	"consilium/node/internal/outage"
-	"consilium/node/proposal"
+	"consilium/node/health"
+	"consilium/node/health/condition"
 	"consilium/node/study"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
+	"consilium/node/trainer/outage"
 )
 
 // conditionOf returns the condition of a study that this hospital has approved, if it is running or should start. For any other it

@@ -12,7 +12,7 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/node"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

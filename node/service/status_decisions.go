@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // describeEnd words why a study is over. A proposer's no is stored like a rejection, but stops the study whatever the others have said.

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 func TestAnUndecidedHospitalIsCalledOfflineWhileItIs(t *testing.T) {

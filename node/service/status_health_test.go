@@ -16,12 +16,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/node/health"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/model/curve"
+	"consilium/node/health"
 	"consilium/node/rounds"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

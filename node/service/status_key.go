@@ -3,7 +3,7 @@ package service
 import (
 	"errors"
 
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // A new Paillier key comes with a new roster, which ends the open studies, whatever their scheme. The ceremony waits for a study that

@@ -14,8 +14,8 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/rounds"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

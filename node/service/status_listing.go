@@ -9,12 +9,12 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/health"
-	"consilium/node/internal/attendance"
-	"consilium/node/internal/condition"
-	"consilium/node/internal/lifecycle"
-	"consilium/node/proposal"
+	"consilium/node/driver/attendance"
+	"consilium/node/health"
+	"consilium/node/health/condition"
+	"consilium/node/service/lifecycle"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

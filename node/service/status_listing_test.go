@@ -6,7 +6,7 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"consilium/internal/node/health"
+	"consilium/node/health"
 )
 
 func TestTheActivityAgreesWithTheSentence(t *testing.T) {

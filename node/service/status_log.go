@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/node/resultdir"
-	"consilium/node/internal/condition"
-	"consilium/node/proposal"
+	"consilium/node/health/condition"
+	"consilium/node/results/resultdir"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

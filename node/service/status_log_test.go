@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/resultdir"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/node/results/resultdir"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -5,10 +5,10 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
-	"consilium/node/internal/condition"
-	"consilium/node/internal/lifecycle"
-	"consilium/node/proposal"
+	"consilium/node/health/condition"
+	"consilium/node/service/lifecycle"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 )
 
 // describeNow returns Listed.Now for a listing whose other fields are complete.

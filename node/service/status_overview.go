@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 
-	"consilium/internal/node/health"
-	"consilium/internal/node/keyrequest"
 	"consilium/node"
-	"consilium/node/internal/condition"
-	"consilium/node/internal/lifecycle"
-	"consilium/node/proposal"
+	"consilium/node/health"
+	"consilium/node/health/condition"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
+	"consilium/node/service/lifecycle"
+	"consilium/node/study/proposal"
 )
 
 // overview is an immutable summary of all studies, which other goroutines may read. The status and the metrics are taken from it,

@@ -10,7 +10,7 @@ import (
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // The status and the metrics say what the list of studies says, also at a hospital that was away when a study ended.

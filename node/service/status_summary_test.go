@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 )
 
 func TestAListNamesTheHospitalsThatItsFiguresLack(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/job"
-	"consilium/node/proposal"
+	"consilium/node/study/proposal"
 )
 
 // heldOut counts the rows of a hospital's snapshot by their column held_out.

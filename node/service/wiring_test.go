@@ -12,9 +12,9 @@ import (
 	"consilium/model/privacy"
 	"consilium/node/job"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
 	"consilium/node/rounds"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

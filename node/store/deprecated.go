@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/model/sketch"
+	"consilium/model/sketch"
 )
 
 // StateFile returns the file with the state that a round starts from.

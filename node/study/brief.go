@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/reading"
+	"consilium/model/reading"
 
 	"consilium/internal/base/words"
 	"consilium/model"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/loop"
+	"consilium/model/loop"
 	"consilium/node/trainer"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
+	"consilium/model/nnetcall"
 	"consilium/protocol"
 )
 

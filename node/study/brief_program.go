@@ -5,10 +5,10 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/loop"
-	"consilium/internal/node/footprint"
+	"consilium/model/loop"
 	"consilium/model/plain"
 	"consilium/node/trainer"
+	"consilium/node/trainer/footprint"
 	"consilium/protocol"
 )
 

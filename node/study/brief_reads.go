@@ -3,7 +3,7 @@ package study
 import (
 	"fmt"
 
-	"consilium/internal/node/reads"
+	"consilium/node/trainer/reads"
 )
 
 // ExternalReads returns where the study's program opens its hospital's data. It is nil for other programs and studies.

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/node/defaults"
 	"consilium/model/analysis"
+	"consilium/model/nnetcall"
+	"consilium/node/study/defaults"
 	"consilium/protocol"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/nnetcall"
 	"consilium/model/formula"
+	"consilium/model/nnetcall"
 	"consilium/model/plain"
 	"consilium/protocol"
 )

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/footprint"
+	"consilium/node/trainer/footprint"
 	"consilium/paillier"
 	"consilium/protocol"
 )

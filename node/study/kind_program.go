@@ -13,7 +13,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/table"
-	"consilium/node/internal/blob"
+	"consilium/node/study/blob"
 	"consilium/node/trainer"
 	"consilium/protocol"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/strict"
-	"consilium/internal/model/curve"
-	"consilium/node/internal/blob"
+	"consilium/model/curve"
+	"consilium/node/study/blob"
 )
 
 // The model from which a training starts is a binary file of the study. A small file among those of the proposal names it by its

@@ -3,8 +3,8 @@ package study
 import (
 	"testing"
 
-	"consilium/internal/node/defaults"
 	"consilium/internal/test/require"
+	"consilium/node/study/defaults"
 	"consilium/protocol"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/defaults"
 	"consilium/internal/test/require"
+	"consilium/node/study/defaults"
 	"consilium/protocol"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/defaults"
+	"consilium/node/study/defaults"
 )
 
 func TestWhichProposalsKeepTheFullestSet(t *testing.T) {

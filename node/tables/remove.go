@@ -10,8 +10,8 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/node/studyfiles"
 	"consilium/node/record"
+	"consilium/node/study/studyfiles"
 )
 
 // removedSuffix marks the folder of a snapshot that is being deleted, so that a crash leaves no half of one under its hash.

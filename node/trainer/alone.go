@@ -6,7 +6,7 @@ import (
 
 	"consilium/internal/base/progress"
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/protocol"
 )
 

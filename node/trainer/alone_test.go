@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/model/privacy"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"consilium/internal/node/programcheck"
+	"consilium/node/trainer/programcheck"
 )
 
 // Audit runs a program on altered copies of the hospitals' tables, and adds what it finds to the bundle's Faults. A check that gives

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/programcheck"
+	"consilium/node/trainer/programcheck"
 )
 
 // A script that fits an encoder, a scaler or class weights to its hospital's data prepares each hospital's examples differently. No

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/node/programcheck"
+	"consilium/node/trainer/programcheck"
 )
 
 // centre subtracts the training examples' mean marker.

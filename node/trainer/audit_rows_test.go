@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/ipc"
 	"consilium/internal/test/require"
+	"consilium/node/ipc"
 )
 
 var diagnoses = []string{"asthma", "copd", "fibrosis"}

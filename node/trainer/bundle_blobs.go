@@ -13,7 +13,7 @@ import (
 	"unicode/utf8"
 
 	"consilium/internal/base/words"
-	"consilium/node/internal/blob"
+	"consilium/node/study/blob"
 )
 
 // maxText is the most bytes of text that a bundle holds. A proposal has 1 MiB, also for the dictionary, the list of tensors and a small

@@ -12,7 +12,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/table"
-	"consilium/node/internal/outage"
+	"consilium/node/trainer/outage"
 )
 
 // scans returns a hospital whose patients have some rows each, with a file in each row, followed by 20 patients without a file.

@@ -8,7 +8,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/model/ranking"
 	"consilium/protocol"
 )

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/model/loop"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
+	"consilium/model/loop"
 )
 
 // finish plays a training of two rounds to its end. answer gets the state that a round of training or the last evaluation begins with.

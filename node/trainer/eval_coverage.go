@@ -3,7 +3,7 @@ package trainer
 import (
 	"slices"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 	"consilium/protocol"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 )
 
 func TestTheResultsSayWhomAMetricLacksAndThatItStillImproves(t *testing.T) {

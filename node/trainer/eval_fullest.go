@@ -1,6 +1,6 @@
 package trainer
 
-import "consilium/internal/model/curve"
+import "consilium/model/curve"
 
 // Sections of the state in a study that also keeps the best model of the fullest set: see [curve.Fullest].
 const (

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/protocol"
 )
 

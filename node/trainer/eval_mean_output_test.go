@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 )
 
 // absoluteError is a training under that loss. The mean outcome has a loss of 5, and a constant c one of 4 + |c − 3|.

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 // EvaluateResult lets the program evaluate the model that a state keeps as its result, on this hospital's test examples. The point

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 // A joint AUC has two decimals, so a model that learns slowly has the same one in many epochs, and patience would end its training.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/model/loop"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
+	"consilium/model/loop"
 )
 
 func TestTheLossDecidesBetweenEqualAUCs(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/curve"
 	"consilium/model"
+	"consilium/model/curve"
 	"consilium/protocol"
 )
 

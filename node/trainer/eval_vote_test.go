@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 	"consilium/model"
+	"consilium/model/curve"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
 )

@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/model/batchnorm"
-	"consilium/internal/node/reads"
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/model/analysis"
+	"consilium/model/batchnorm"
+	"consilium/node/trainer/reads"
 	"consilium/protocol"
 )
 

@@ -3,7 +3,7 @@ package trainer
 import (
 	"math"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 // roundsPerEpoch returns the rounds in which consilium.fit passes once over the examples of all hospitals.

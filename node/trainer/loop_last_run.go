@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/lastrun"
-	"consilium/node/internal/outage"
+	"consilium/model/curve"
+	"consilium/node/trainer/lastrun"
+	"consilium/node/trainer/outage"
 )
 
 // Conclude runs a script whose loop consilium.fit has replaced once more, and lets fit return with the result of a finished training.

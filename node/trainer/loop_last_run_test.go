@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/node/lastrun"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
+	"consilium/node/trainer/lastrun"
 	"consilium/node/trainer/trainertest"
 )
 

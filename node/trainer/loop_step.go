@@ -4,8 +4,8 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/model/loop"
+	"consilium/model/curve"
+	"consilium/model/loop"
 	"consilium/protocol"
 )
 

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/model/loop"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
+	"consilium/model/loop"
 	"consilium/model/privacy"
 	"consilium/protocol"
 )

@@ -11,11 +11,11 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/readiness"
-	"consilium/internal/node/reads"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/internal/outage"
+	"consilium/node/trainer/outage"
+	"consilium/node/trainer/readiness"
+	"consilium/node/trainer/reads"
 )
 
 func TestOnlyAProgramThatHasNotStartedIsAwaitedBeforeItsFirstSum(t *testing.T) {

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"consilium/internal/node/readiness"
-	"consilium/internal/node/reads"
 	"consilium/model/table"
+	"consilium/node/trainer/readiness"
+	"consilium/node/trainer/reads"
 )
 
 // This file starts a program that has the table [reads], and so opens its hospital's data at a path.

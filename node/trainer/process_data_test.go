@@ -7,11 +7,11 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/node/reads"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/model/table"
+	"consilium/node/trainer/reads"
 	"consilium/node/trainer/trainertest"
 )
 

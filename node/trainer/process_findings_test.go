@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/internal/node/programcheck"
 	"consilium/internal/test/require"
+	"consilium/node/trainer/programcheck"
 )
 
 func TestAFindingIsTreatedByItsKindAndNotByItsWords(t *testing.T) {

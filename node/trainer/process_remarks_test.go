@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 )
 
 func TestTheLogNamesTheDeviceAndCountsUnreadableExamples(t *testing.T) {

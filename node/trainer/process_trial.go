@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"consilium/internal/base/workdir"
-	"consilium/internal/node/reads"
+	"consilium/node/trainer/reads"
 )
 
 // A trial is a run of a program whose results enter no sum. It often gets an altered table, so nothing that it writes may reach the

@@ -1,6 +1,6 @@
 package trainer
 
-import "consilium/node/internal/released"
+import "consilium/node/migrate/released"
 
 // applyReleased serves data of an earlier release of the software: it replays a sum that release 0.4.0 has logged, with that
 // release's arithmetic. The state that it returns is one of that release, from which today's rounds have to be able to continue.

@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"consilium/internal/base/panics"
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
-	"consilium/node/internal/released"
+	"consilium/model/curve"
+	"consilium/node/migrate/released"
 	"consilium/protocol"
 )
 

@@ -17,7 +17,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/node/readiness"
+	"consilium/node/trainer/readiness"
 )
 
 // A program's standard error may contain patients' values, so a sandbox does not pass it on. When the program fails, Serve sends

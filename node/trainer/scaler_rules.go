@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/programcheck"
 	"consilium/model/disclosure"
+	"consilium/node/trainer/programcheck"
 	"consilium/protocol"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/programcheck"
 	"consilium/internal/test/require"
+	"consilium/node/trainer/programcheck"
 )
 
 // firstScalerSum plays the first sum of two scalers, after change has altered the second one's column at each of three hospitals.

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
 	"consilium/model"
+	"consilium/model/curve"
 	"consilium/model/disclosure"
 	"consilium/model/privacy"
 	"consilium/protocol"

@@ -14,13 +14,13 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/node/reads"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/forks"
+	"consilium/model/curve"
 	"consilium/node/trainer"
+	"consilium/node/trainer/reads"
 	"consilium/protocol"
+	"consilium/testnet/forks"
 )
 
 // This search draws scripts from the traits in testdata/scripts, and trains each at three or four hospitals, with a plain sum in place of

@@ -11,9 +11,9 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/batchnorm"
-	"consilium/internal/model/curve"
-	"consilium/node/internal/feature"
+	"consilium/model/batchnorm"
+	"consilium/model/curve"
+	"consilium/node/feature"
 	"consilium/protocol"
 )
 

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/batchnorm"
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/batchnorm"
+	"consilium/model/curve"
 )
 
 const localWarning = "It has BatchNorm."

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
 	"consilium/model"
 	"consilium/model/analysis/result"
+	"consilium/model/curve"
 	"consilium/model/table"
 	"consilium/protocol"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/long"
-	"consilium/node/internal/quantise"
+	"consilium/node/trainer/quantise"
 )
 
 // At rank 16 the projections of a wide matrix fill one block of the 8-bit codec, and those of a narrow one do not.

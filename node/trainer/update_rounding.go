@@ -4,7 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 
-	"consilium/node/internal/elementwise"
+	"consilium/node/trainer/elementwise"
 	"consilium/protocol"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 // byClasses judges a model of more than two classes by its loss, as far as that is known, and by its confusion matrix.

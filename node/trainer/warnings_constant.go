@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 const (

@@ -11,9 +11,9 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 )
 
 const judgedDictionary = `[variable]

@@ -3,7 +3,7 @@ package trainer
 import (
 	"math"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 // byLoss compares the program's own loss with that of the mean outcome, and with that of the model's mean output. The first exposes a

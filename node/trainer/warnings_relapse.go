@@ -3,7 +3,7 @@ package trainer
 import (
 	"math"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 // findRelapse returns a flaw if the last model fails the comparison with a constant, which the result has passed. A model that learns

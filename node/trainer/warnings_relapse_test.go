@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/model/curve"
+	"consilium/model/curve"
 )
 
 func TestAGainThatDidNotLastIsWarnedOf(t *testing.T) {

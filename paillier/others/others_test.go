@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/paillier/internal/kernel"
 	"consilium/paillier/testkey"
+	"consilium/testnet/processor"
 )
 
 // batch is how many numbers a kernel gets at once.

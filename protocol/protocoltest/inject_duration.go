@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"consilium/internal/protocol/pacing"
 	"consilium/protocol"
+	"consilium/protocol/pacing"
 )
 
 // This file decides when the faults of Options.Faults end. inject.go has what they do.

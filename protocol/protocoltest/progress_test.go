@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/protocol/liveness"
 	"consilium/internal/test/churn"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/protocol"
+	"consilium/protocol/liveness"
 )
 
 // This file searches for federations that have a quorum online and do not advance. Package driver runs the same schedules on nodes.

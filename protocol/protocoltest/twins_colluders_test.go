@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"testing"
 
-	"consilium/internal/node/newstudy"
-	"consilium/internal/protocol/pacing"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/study"
+	"consilium/node/study/newstudy"
 	"consilium/protocol"
+	"consilium/protocol/pacing"
 )
 
 // This file compares the coalition that a proposal states with what twins achieve, with and without a restore.

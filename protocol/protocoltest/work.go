@@ -1,8 +1,8 @@
 package protocoltest
 
 import (
-	"consilium/internal/protocol/pacing"
 	"consilium/protocol"
+	"consilium/protocol/pacing"
 )
 
 // This file has three things through which a caller configures and observes a run: its updates, its links, and its notes.

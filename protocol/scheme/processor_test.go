@@ -3,7 +3,7 @@ package scheme
 import (
 	"testing"
 
-	"consilium/internal/testnet/processor"
+	"consilium/testnet/processor"
 )
 
 // processorTime reports, when what it returns is called, how much processor time

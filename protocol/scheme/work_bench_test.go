@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
+	"consilium/testnet/processor"
 )
 
 // BenchmarkWork is what one hospital computes in a round with everybody there, its

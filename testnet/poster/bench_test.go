@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/model"
 	"consilium/protocol/interactive"
 	"consilium/protocol/spdz"
+	"consilium/testnet/processor"
 )
 
 // BenchmarkSharesEpoch runs one epoch of training on shares of 768 × 8 invented rows, in batches of 32. Three hospitals run in

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"consilium/node"
-	"consilium/node/programs"
+	"consilium/node/mpc"
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/interactive"
@@ -46,7 +46,7 @@ func dealKey(bits int, fresh bool) (*key, error) {
 type computers struct {
 	dir    string
 	open   []*node.Hospital
-	meshes [parties + 1]*programs.Mesh // by party
+	meshes [parties + 1]*mpc.Mesh // by party
 }
 
 func openComputers(logger *slog.Logger) (_ *computers, err error) {
@@ -78,7 +78,7 @@ func openComputers(logger *slog.Logger) (_ *computers, err error) {
 			return nil, err
 		}
 		c.open = append(c.open, hospital)
-		c.meshes[i+1] = programs.New(hospital)
+		c.meshes[i+1] = mpc.New(hospital)
 	}
 	for _, hospital := range c.open {
 		if err := hospital.Listen(); err != nil {
@@ -100,10 +100,10 @@ func (c *computers) close() {
 
 // compute runs a program at every party. It returns the cost for each, by party, and the first error. If the context ended, the
 // error is its cause.
-func (c *computers) compute(parent context.Context, name string, program func(party int) interactive.Program) ([]programs.Report, error) {
+func (c *computers) compute(parent context.Context, name string, program func(party int) interactive.Program) ([]mpc.Report, error) {
 	ctx, cancel := context.WithCancelCause(parent)
 	defer cancel(nil)
-	reports := make([]programs.Report, len(c.meshes))
+	reports := make([]mpc.Report, len(c.meshes))
 	var all sync.WaitGroup
 	for party := 1; party < len(c.meshes); party++ {
 		all.Go(func() {

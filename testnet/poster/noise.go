@@ -10,7 +10,7 @@ import (
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/testnet"
-	"consilium/testnet/internal/noisecost"
+	"consilium/testnet/noisecost"
 )
 
 // noiseExhibit is `reproduce noise`, which shows how much accuracy differential privacy costs the task heart, by epsilon and number of

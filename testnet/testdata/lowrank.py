@@ -61,7 +61,7 @@ def basis(sums: Any, label: str) -> Any:
 
 
 class Quantiser:
-    """Sums a tensor in 8 bits a value, as node/internal/quantise does, with other random numbers."""
+    """Sums a tensor in 8 bits a value, as node/trainer/quantise does, with other random numbers."""
     BLOCK = 4096
     HADAMARD = functools.reduce(torch.kron, [torch.tensor([[1.0, 1.0], [1.0, -1.0]])] * 6) / 8  # a block is transformed as 64 × 64
 

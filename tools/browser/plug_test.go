@@ -23,7 +23,7 @@ func TestAPulledPlug(t *testing.T) {
 	t.Parallel()
 	folder := t.TempDir()
 	study := filepath.Join(folder, "network.toml")
-	dictionary, err := os.ReadFile("../../internal/testnet/cohort/dictionaries/synthetic.toml")
+	dictionary, err := os.ReadFile("../../testnet/cohort/dictionaries/synthetic.toml")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/testnet/processor"
+	"consilium/testnet/processor"
 )
 
 const (

@@ -13,7 +13,7 @@ from output import describe
 from primitives import CheckError, require
 from replay import Federation, Object, Round
 
-VECTORS = Path(__file__).resolve().parent / "../../node/internal/vectors/testdata"
+VECTORS = Path(__file__).resolve().parent / "../../node/driver/vectors/testdata"
 
 
 def compare(published: Any, computed: Any, path: str) -> None:

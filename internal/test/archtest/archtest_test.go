@@ -22,7 +22,7 @@ import (
 const releaseKits = "testnet/released"
 
 // rounds are the two that take a hospital through a study.
-var rounds = []string{"consilium/node/rounds", "consilium/node/programs"}
+var rounds = []string{"consilium/node/rounds", "consilium/node/mpc"}
 
 var terminal = []string{"consilium/cmd/hospital-node/internal/terminal"}
 
@@ -46,7 +46,7 @@ var rules = []struct {
 	{under: "model/formula", ban: []string{"consilium/model"}, why: "an expression knows no table: its names stand for columns"},
 	{under: "model/table", ban: []string{"consilium/model/analysis", "consilium/model/report"}, why: "a table does not know what is asked"},
 	{under: "model/analysis", ban: []string{"consilium/model/report"}, why: "an answer does not know how it is shown"},
-	{under: "protocol", ban: []string{"consilium/model", "consilium/internal/model"}, except: "protocol/spdz",
+	{under: "protocol", ban: []string{"consilium/model"}, except: "protocol/spdz",
 		why: "a round sums integers; it does not know what they mean"},
 	{under: "protocol", ban: []string{"github.com/libp2p/", "net", "os", "time", "log", "log/slog", "crypto/rand"},
 		why: "the round is a pure machine: no network, disk, clock, log or random source of its own"},
@@ -54,14 +54,14 @@ var rules = []struct {
 		why: "the round is a pure machine: randomness is handed in"},
 	{under: "protocol", except: "protocol/protocoltest", exempt: "protocol/scheme/shamir_deal.go", ban: []string{"sync", "sync/atomic"},
 		why: "the round is a pure machine with one caller; only the parts that it hands out may have several readers"},
-	{under: "internal/protocol/pacing", ban: []string{"net", "os", "sync", "math/rand", "crypto/rand"},
+	{under: "protocol/pacing", ban: []string{"net", "os", "sync", "math/rand", "crypto/rand"},
 		why: "nodes and simulators share these rules, so they are as pure as a round"},
 	{under: "node/bulk", ban: rounds, why: "parts know no study"},
 	{under: "node/record", ban: []string{"consilium/node/study", "consilium/node/service", "consilium/protocol", "consilium/model",
 		"net"}, why: "the record knows events, and neither studies nor a network"},
-	{under: "node/rounds", ban: []string{"consilium/node/programs"}, why: "the two kinds of study know nothing of each other"},
-	{under: "node/programs", ban: []string{"consilium/node/rounds"}, why: "the two kinds of study know nothing of each other"},
-	{under: "node/proposal", ban: []string{"consilium/node/rounds", "consilium/node/programs", "consilium/node/service"},
+	{under: "node/rounds", ban: []string{"consilium/node/mpc"}, why: "the two kinds of study know nothing of each other"},
+	{under: "node/mpc", ban: []string{"consilium/node/rounds"}, why: "the two kinds of study know nothing of each other"},
+	{under: "node/study/proposal", ban: []string{"consilium/node/rounds", "consilium/node/mpc", "consilium/node/service"},
 		why: "what is said about studies does not run them"},
 	{under: "node/service", ban: []string{"consilium/node/page"}, why: "a study does not know where people decide"},
 	{under: "node/rounds", ban: []string{"consilium/node/service"}, why: "a study does not know how it was agreed"},
@@ -82,10 +82,10 @@ var rules = []struct {
 
 // libp2pRooms are the only folders that may import libp2p; the decoders and
 // the store below node live apart from it, so that fuzzing them builds fast.
-var libp2pRooms = map[string]bool{"node": true, "node/bulk": true, "node/internal/driver": true, "node/programs": true,
-	"node/service": true, "node/joining": true, "node/internal/streams": true, "node/internal/attachments": true,
-	"node/internal/binding": true, "internal/node/lobbyhost": true,
-	"internal/node/simhost": true, "node/nodetest": true, "testnet": true, "testnet/internal/rig": true}
+var libp2pRooms = map[string]bool{"node": true, "node/bulk": true, "node/driver": true, "node/mpc": true,
+	"node/service": true, "node/joining": true, "node/streams": true, "node/service/attachments": true,
+	"node/tables/binding": true, "node/lobbyhost": true,
+	"node/simhost": true, "node/nodetest": true, "testnet": true, "testnet/rig": true}
 
 func TestImportDirections(t *testing.T) {
 	root := module.Root(t)

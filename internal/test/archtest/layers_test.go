@@ -65,12 +65,12 @@ func TestAPrivatePartHasTheLayerOfItsSubject(t *testing.T) {
 		dir, target string
 		want        bool
 	}{
-		{"node/job", "internal/node/health", true},
-		{"internal/node/noticelog", "node/record", true},
-		{"node/job", "internal/model/optimiser", true},
-		{"model/plain", "internal/node/health", false},
-		{"internal/base/words", "internal/model/na", false},
-		{"paillier", "internal/model/sketch", false},
+		{"node/job", "node/health", true},
+		{"node/study/noticelog", "node/record", true},
+		{"node/job", "model/optimiser", true},
+		{"model/plain", "node/health", false},
+		{"internal/base/words", "model/na", false},
+		{"paillier", "model/sketch", false},
 		{"protocol/scheme", "protocol/cdn", false},
 		{"node/job", "internal/test/require", false},
 	} {

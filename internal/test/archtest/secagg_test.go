@@ -34,7 +34,7 @@ func TestSecureAggregationStandsAlone(t *testing.T) {
 		}
 	}
 
-	if !seen["node/internal/driver"] {
+	if !seen["node/driver"] {
 		t.Errorf("%s has to run on the driver", start)
 	}
 }

@@ -21,7 +21,7 @@ var handlerMethods = []string{"SetStreamHandler", "SetStreamHandlerMatch", "AddH
 func TestHandlersAreRegisteredWithAnAudience(t *testing.T) {
 	root := module.Root(t)
 	for file := range shippedImports(t, root) {
-		if path.Dir(file) == "node/internal/streams" || strings.HasPrefix(file, "model/") { // which may import no network
+		if path.Dir(file) == "node/streams" || strings.HasPrefix(file, "model/") { // which may import no network
 			continue
 		}
 		f, err := parser.ParseFile(token.NewFileSet(), filepath.Join(root, file), nil, parser.SkipObjectResolution)

@@ -9,9 +9,14 @@ import (
 	"consilium/internal/test/module"
 )
 
-// testnetParts lists the packages under testnet/internal, each with those of them that it may import.
+// testnetParts lists the parts of package testnet, each with those of them that it may import.
 var testnetParts = map[string][]string{
 	"input":      nil,
+	"forks":      nil,
+	"ports":      nil,
+	"processor":  nil,
+	"studytext":  nil,
+	"rehearsal":  nil,
 	"noisecost":  nil,
 	"htmlreport": nil,
 	"reference":  nil,
@@ -28,8 +33,8 @@ var testnetParts = map[string][]string{
 
 func TestTestnetImportsPointInwards(t *testing.T) {
 	for file, imports := range shippedImports(t, module.Root(t)) {
-		part, ok := strings.CutPrefix(path.Dir(file), "testnet/internal/")
-		if !ok {
+		part, ok := strings.CutPrefix(path.Dir(file), "testnet/")
+		if !ok || within(part, "poster") || within(part, "cases") || within(part, "promises") {
 			continue
 		}
 		allowed, known := testnetParts[part]
@@ -38,7 +43,7 @@ func TestTestnetImportsPointInwards(t *testing.T) {
 		}
 
 		for _, imported := range imports {
-			other := strings.TrimPrefix(imported, "consilium/testnet/internal/")
+			other := strings.TrimPrefix(imported, "consilium/testnet/")
 			if within(imported, "consilium/testnet") && !slices.Contains(allowed, other) {
 				t.Errorf("%s imports %s: of the testnet it may use only %v", file, imported, allowed)
 			}

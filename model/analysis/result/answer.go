@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/note"
 	"consilium/model/fitted"
+	"consilium/model/note"
 	"consilium/model/table"
 )
 

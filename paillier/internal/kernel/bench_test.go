@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
+	"consilium/testnet/processor"
 )
 
 // BenchmarkFixedBase measures encryption with the table of one number, 1024-bit exponents and every window. It runs on one

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
+	"consilium/testnet/processor"
 )
 
 // BenchmarkCipher measures the processor time for one value of 32 bits, in a sum of four vectors of a million.

@@ -5,11 +5,11 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz/questions"
+	"consilium/testnet/processor"
 )
 
 // BenchmarkFit runs whole fits of four hospitals, or of two with the same patients, in one goroutine. It measures the processor

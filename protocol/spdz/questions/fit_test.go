@@ -10,11 +10,11 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/cohort"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz/questions"
+	"consilium/testnet/cohort"
 )
 
 // bySums answers a question from sums, in the clear.

@@ -6,12 +6,12 @@ import (
 	"consilium/internal/test/cases"
 	"consilium/internal/test/realdata"
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/cohort"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz/questions"
+	"consilium/testnet/cohort"
 )
 
 // tables returns those of the hospitals of a case.

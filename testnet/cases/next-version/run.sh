@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../lib.sh"
 ROUNDS=20
 federation a b c d
-change next "$ROOT/node/internal/driver/exchange.go" 's/(exchangeProtocol, )n\.study\.Computation/\19/' \
+change next "$ROOT/node/driver/exchange.go" 's/(exchangeProtocol, )n\.study\.Computation/\19/' \
   "$ROOT/node/version.go" 's/^const Version = .*/const Version = "99.0.0"/'
 start_all a b c
 HN=$W/next start d

@@ -8,9 +8,9 @@ import (
 	"github.com/gtank/ristretto255"
 
 	"consilium/internal/test/require"
-	"consilium/internal/testnet/processor"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
+	"consilium/testnet/processor"
 )
 
 // ask runs one prediction, and returns the answer and its cost.

@@ -22,7 +22,7 @@ from typing import Any, NamedTuple, Optional
 import torch
 from torch.nn import functional
 
-CONTROL = 0.4  # κ of a pack that records none; internal/model/batchnorm has that of a new one, and its reasons
+CONTROL = 0.4  # κ of a pack that records none; model/batchnorm has that of a new one, and its reasons
 RATE = 0.25  # of the moving averages, after the first rounds
 MAX_GAP = 3  # rounds after which a hospital's own averages are too old to be compared with the joint ones
 MAX_VARIANCE = 1e7  # the sum clips larger changes, and the lag of J would then pass for evidence

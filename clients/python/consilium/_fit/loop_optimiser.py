@@ -1,4 +1,4 @@
-"""Reads a script's optimiser, whose steps the nodes reproduce (internal/model/optimiser)."""
+"""Reads a script's optimiser, whose steps the nodes reproduce (model/optimiser)."""
 from typing import Any
 
 from torch import optim

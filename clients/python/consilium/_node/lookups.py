@@ -1,6 +1,6 @@
 """Notes the files that a program looks for in vain, in a trial at its author's. A node never sets the variable.
 
-internal/node/scriptpack/lookups.go finds those that the author has, and has not packed."""
+node/trainer/scriptpack/lookups.go finds those that the author has, and has not packed."""
 import contextlib, json, os, sys
 from collections.abc import Callable
 from typing import Any

@@ -12,7 +12,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/terminal"
 	"consilium/internal/base/strict"
-	"consilium/internal/node/catalogue"
+	"consilium/node/study/catalogue"
 )
 
 // commandsMeant has the commands that people look for at the top level.

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"consilium/internal/node/catalogue"
 	"consilium/node/service"
+	"consilium/node/study/catalogue"
 )
 
 // A command resolves the word that names its study once, here, and goes on with the hash.

@@ -16,8 +16,8 @@ import (
 
 	"consilium/internal/base/progress"
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
 )
 
 // document is the envelope of every --json output. A command's own fields follow in the same object.

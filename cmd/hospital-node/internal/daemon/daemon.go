@@ -13,13 +13,13 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/cmd/hospital-node/internal/notify"
 	"consilium/internal/base/words"
-	"consilium/internal/node/ipc"
 	"consilium/node"
+	"consilium/node/ipc"
 	"consilium/node/page"
-	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 // Config describes the node of one home.

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/keyrequest"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/record"
 	"consilium/node/service"
 )

@@ -16,9 +16,9 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/record"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 // failEachWrite runs a scenario once for each k, with the first hospital's disk full from its k-th write after the call of fill. Some

@@ -13,15 +13,15 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
-	"consilium/internal/node/noticelog"
-	"consilium/internal/node/resultdir"
-	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/invitation"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/results/resultdir"
 	"consilium/node/service"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/model/curve"
-	"consilium/internal/node/lastrun"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
+	"consilium/node/trainer/lastrun"
 )
 
 func TestAHospitalThatMissedTheEndRunsTheScriptUnlessItHasWithdrawn(t *testing.T) {

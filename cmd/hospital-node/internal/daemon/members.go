@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/health"
 	"consilium/node"
+	"consilium/node/health"
 	"consilium/node/invitation"
 	"consilium/node/joining"
 	"consilium/node/roster"

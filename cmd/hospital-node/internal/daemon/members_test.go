@@ -12,9 +12,9 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 func TestTheNextRosterWaitsForAnUnfinishedStudy(t *testing.T) {

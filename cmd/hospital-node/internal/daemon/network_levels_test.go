@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/model/recoding"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/recoding"
 	"consilium/node/results"
 	"consilium/node/tables"
 	"consilium/protocol"

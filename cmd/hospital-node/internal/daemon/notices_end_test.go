@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 )
 
 // editNotices replaces the file of a stopped node's notices by a function of it.

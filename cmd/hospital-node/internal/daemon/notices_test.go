@@ -8,11 +8,11 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/roster"
 	"consilium/node/service"
+	"consilium/node/study/noticelog"
 )
 
 // tear cuts the notice that contains a text down to some bytes, and glues the next to it, as a full disk did up to release 0.7.0.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/health"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/health"
 )
 
 // inbox stands for the command notify.

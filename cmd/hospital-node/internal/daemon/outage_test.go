@@ -9,8 +9,8 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/node/register"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/record/register"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 // audit compares what one home states about one study with the ledger. A statement must be true, or say that the home cannot know.

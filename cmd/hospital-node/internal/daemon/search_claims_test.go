@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/node/register"
 	"consilium/node/record"
+	"consilium/node/record/register"
 )
 
 // claims is what a receipt or an entry of the register states about its hospital's part in a study.

@@ -13,11 +13,11 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/durable"
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
 	"consilium/node/backup"
 	"consilium/node/policy"
 	"consilium/node/study"
+	"consilium/node/study/noticelog"
 )
 
 // fault is a condition of a hospital that lasts for a while.

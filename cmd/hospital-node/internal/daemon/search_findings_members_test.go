@@ -8,10 +8,10 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/wishes"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/invitation/wishes"
 )
 
 // In these schedules an operator repeats no command after the restore, unless the test does.

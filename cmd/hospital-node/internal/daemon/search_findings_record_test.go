@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/service"
+	"consilium/node/study/noticelog"
 	"consilium/protocol"
 )
 

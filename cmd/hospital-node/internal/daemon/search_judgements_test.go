@@ -14,14 +14,14 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/health"
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
+	"consilium/node/health"
 	"consilium/node/invitation"
-	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/store"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

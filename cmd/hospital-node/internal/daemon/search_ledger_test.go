@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/node/service"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 

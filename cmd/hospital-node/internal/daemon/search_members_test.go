@@ -17,14 +17,14 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/socket"
 	"consilium/internal/base/words"
-	"consilium/internal/node/auditlog"
-	"consilium/internal/node/wishes"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
+	"consilium/node/invitation/wishes"
 	"consilium/node/joining"
 	"consilium/node/record"
+	"consilium/node/record/auditlog"
 )
 
 // change is a change of members: one hospital leaves, or one joins.

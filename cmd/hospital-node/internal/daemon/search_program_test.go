@@ -17,10 +17,10 @@ import (
 	"sync"
 	"testing"
 
-	"consilium/internal/node/lastrun"
-	"consilium/internal/node/readiness"
 	"consilium/internal/test/require"
 	"consilium/node/trainer"
+	"consilium/node/trainer/lastrun"
+	"consilium/node/trainer/readiness"
 )
 
 // program is a training program without Python. Its model is one matrix, whose values each hospital pulls towards a target of its own.

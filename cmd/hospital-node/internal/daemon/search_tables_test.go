@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/model/outcome"
 	"consilium/internal/test/drawn"
+	"consilium/model/nnetcall"
+	"consilium/model/outcome"
 	"consilium/node/tables"
 )
 

@@ -15,12 +15,12 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/health"
-	"consilium/internal/node/simhost"
 	"consilium/internal/test/drawn"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/health"
 	"consilium/node/service"
+	"consilium/node/simhost"
 	"consilium/protocol"
 )
 

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/noticelog"
-	"consilium/internal/node/withdrawal"
 	"consilium/internal/test/require"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/withdrawal"
 )
 
 // repeatUnheardRefusals lets the operators of restored hospitals repeat the withdrawals of which no home knows any more. Half of them

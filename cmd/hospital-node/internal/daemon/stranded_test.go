@@ -12,8 +12,8 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/backup"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 const shortNetwork = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'nnet(back ~ age, hidden = 2, rounds = 30, patience = 30)'\n"

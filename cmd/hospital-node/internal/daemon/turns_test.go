@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/simhost"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/simhost"
+	"consilium/node/study/proposal"
 )
 
 // agreeWithoutLast lets a study get its last approval while the last member is off.

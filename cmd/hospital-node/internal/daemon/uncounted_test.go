@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/model/curve"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 )
 
 // H4 is off during the first study, so its own ledger lacks that count.

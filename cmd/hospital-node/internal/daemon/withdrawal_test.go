@@ -7,8 +7,8 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 // In these schedules the witness fails the test if a hospital deals after its no.

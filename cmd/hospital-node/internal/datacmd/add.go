@@ -12,12 +12,12 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/mappings"
-	"consilium/internal/node/snapshot"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/node/study/catalogue"
 	"consilium/node/tables"
+	"consilium/node/tables/mappings"
+	"consilium/node/tables/snapshot"
 )
 
 type dataAddReport struct {

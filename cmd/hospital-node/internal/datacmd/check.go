@@ -14,12 +14,12 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
-	"consilium/internal/node/mappings"
-	"consilium/internal/node/snapshot"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/roster"
+	"consilium/node/tables/mappings"
+	"consilium/node/tables/snapshot"
 )
 
 // CheckFlags are the flags of `data check`. Other commands use them to find a table's mapping.

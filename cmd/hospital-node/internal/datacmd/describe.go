@@ -14,9 +14,9 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
-	"consilium/internal/node/mappings"
 	"consilium/model/table"
 	"consilium/node/policy"
+	"consilium/node/tables/mappings"
 )
 
 type dataDescribeFlags struct {

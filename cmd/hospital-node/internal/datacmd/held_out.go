@@ -11,12 +11,12 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/node/catalogue"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/roster"
 	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
 )
 
 type heldOutFlags struct {

@@ -13,12 +13,12 @@ import (
 	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/model/outcome"
-	"consilium/internal/testnet/studytext"
+	"consilium/model/outcome"
 	"consilium/model/table"
-	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/node/study/proposal"
+	"consilium/testnet/studytext"
 )
 
 // This file has what `data describe` and `data check` need for --study, and the next command that each of them suggests.

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/studyfiles"
 	"consilium/node/store"
+	"consilium/node/study/studyfiles"
 	"consilium/node/tables"
 )
 

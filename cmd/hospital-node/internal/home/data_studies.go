@@ -6,15 +6,15 @@ import (
 	"io/fs"
 	"slices"
 
-	"consilium/internal/node/noticelog"
-	"consilium/internal/node/outline"
-	"consilium/internal/node/removal"
-	"consilium/internal/node/studyfiles"
 	"consilium/node"
 	"consilium/node/identity"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/record/outline"
+	"consilium/node/roster/removal"
 	"consilium/node/service"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

@@ -9,13 +9,13 @@ import (
 	"testing"
 	"time"
 
-	"consilium/internal/node/noticelog"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
 	"consilium/node/record"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/protocol"
 )

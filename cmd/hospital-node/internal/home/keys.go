@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/keyrequest"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
 )
 

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/internal/node/keyrequest"
+	"consilium/node/invitation/keyrequest"
 )
 
 // A hospital that has only agreed to a key is not presented as its proposer.

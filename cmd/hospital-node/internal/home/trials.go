@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"os"
 
-	"consilium/internal/node/ipc"
-	"consilium/internal/node/studyfiles"
-	"consilium/node/proposal"
+	"consilium/node/ipc"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
 	"consilium/node/tables"
 )
 

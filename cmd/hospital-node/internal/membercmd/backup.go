@@ -13,14 +13,14 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/node/snapshot"
-	"consilium/internal/node/studyfiles"
-	"consilium/internal/node/wishes"
-	"consilium/internal/node/withdrawal"
 	"consilium/node"
 	"consilium/node/backup"
 	"consilium/node/identity"
+	"consilium/node/invitation/wishes"
 	"consilium/node/roster"
+	"consilium/node/study/studyfiles"
+	"consilium/node/study/withdrawal"
+	"consilium/node/tables/snapshot"
 )
 
 type backupFlags struct {

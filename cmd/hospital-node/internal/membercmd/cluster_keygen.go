@@ -17,11 +17,11 @@ import (
 	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/node/keyrequest"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/invitation"
-	"consilium/node/programs"
+	"consilium/node/invitation/keyrequest"
+	"consilium/node/mpc"
 	"consilium/node/roster"
 	"consilium/node/store"
 	"consilium/paillier"
@@ -195,7 +195,7 @@ func makeKey(ctx context.Context, a *cli.App, f *keygenFlags) (*keygenReport, er
 			"agree to its holders: start the node, and repeat this command", paillier.MaxHolders))
 	}
 
-	mesh := programs.New(home)
+	mesh := mpc.New(home)
 	if err := home.Listen(); err != nil {
 		return nil, err
 	}
@@ -257,7 +257,7 @@ func checkOutputFile(file string, r *roster.Roster) error {
 }
 
 // runCeremony takes part in the ceremony, shows it, and writes the next roster.
-func runCeremony(ctx context.Context, a *cli.App, f *keygenFlags, mesh *programs.Mesh, c *ceremony.Ceremony) (*keygenReport, error) {
+func runCeremony(ctx context.Context, a *cli.App, f *keygenFlags, mesh *mpc.Mesh, c *ceremony.Ceremony) (*keygenReport, error) {
 	if done := c.Resumed(); done.Products > 0 {
 		a.Progressf("resuming after %d candidates", done.Products)
 	}
@@ -308,7 +308,7 @@ func runCeremony(ctx context.Context, a *cli.App, f *keygenFlags, mesh *programs
 // keygenProgress shows a ceremony while it runs.
 type keygenProgress struct {
 	app     *cli.App
-	mesh    *programs.Mesh
+	mesh    *mpc.Mesh
 	timeout time.Duration
 	begun   time.Time
 

@@ -12,11 +12,11 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/node/noticelog"
-	"consilium/internal/node/wishes"
 	"consilium/node/invitation"
+	"consilium/node/invitation/wishes"
 	"consilium/node/roster"
 	"consilium/node/study"
+	"consilium/node/study/noticelog"
 )
 
 // This file has `code`, `confirm`, `invite` and `remove`. The code is a short authentication string of the proposed roster: members who

@@ -14,11 +14,11 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/keyrequest"
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
 	"consilium/node/invitation"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
 	"consilium/node/service"
 	"consilium/node/store"

@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"consilium/cmd/hospital-node/internal/home"
-	"consilium/internal/node/removal"
 	"consilium/node/invitation"
+	"consilium/node/roster/removal"
 )
 
 // DescribeMembership says what a home waits for that has founded or joined a federation, or has to confirm a change of its members. It is

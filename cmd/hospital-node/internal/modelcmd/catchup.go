@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/resultdir"
-	"consilium/node/proposal"
+	"consilium/model/curve"
+	"consilium/node/results/resultdir"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 // `predict`, `model export` and `study results` are often typed right after a node was restarted. This file keeps them from answering with

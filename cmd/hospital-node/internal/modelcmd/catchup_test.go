@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 func TestOnlyANodeThatHasJustResumedIsAwaited(t *testing.T) {

@@ -16,10 +16,10 @@ import (
 	"consilium/internal/base/account"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/catalogue"
+	"consilium/model/curve"
 	"consilium/model/fitted"
 	"consilium/node/results"
+	"consilium/node/study/catalogue"
 )
 
 // `predict` and `model export` find their model through modelChoice.

@@ -12,13 +12,13 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/localfit"
-	"consilium/internal/model/na"
-	"consilium/internal/model/outofrange"
-	"consilium/internal/model/validation"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
+	"consilium/model/localfit"
+	"consilium/model/na"
+	"consilium/model/outofrange"
 	"consilium/model/table"
+	"consilium/model/validation"
 	"consilium/node/trainer"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
-	"consilium/internal/model/nnetcall"
 	"consilium/model/fitted"
+	"consilium/model/na"
+	"consilium/model/nnetcall"
 	"consilium/model/table"
 )
 

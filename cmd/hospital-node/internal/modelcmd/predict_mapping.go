@@ -10,9 +10,9 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/internal/base/words"
-	"consilium/internal/node/mappings"
-	"consilium/internal/node/snapshot"
 	"consilium/model/table"
+	"consilium/node/tables/mappings"
+	"consilium/node/tables/snapshot"
 )
 
 // load reads the file of the new patients for a model with some inputs, and names the mapping that applies to it.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
 	"consilium/model/fitted"
 	"consilium/model/formula"
+	"consilium/model/na"
 	"consilium/model/table"
 )
 

@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"consilium/internal/model/na"
+	"consilium/model/na"
 	"consilium/model/table"
 	"consilium/node/trainer"
 )

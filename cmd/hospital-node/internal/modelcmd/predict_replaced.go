@@ -7,12 +7,12 @@ import (
 	"strconv"
 
 	"consilium/internal/base/words"
-	"consilium/internal/model/na"
-	"consilium/internal/model/nnetcall"
-	"consilium/internal/model/outofrange"
-	"consilium/internal/model/reading"
 	"consilium/model/fitted"
 	"consilium/model/formula"
+	"consilium/model/na"
+	"consilium/model/nnetcall"
+	"consilium/model/outofrange"
+	"consilium/model/reading"
 	"consilium/model/table"
 )
 

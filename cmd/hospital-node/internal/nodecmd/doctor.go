@@ -21,15 +21,15 @@ import (
 	"consilium/cmd/hospital-node/internal/membercmd"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
-	"consilium/internal/node/mappings"
-	"consilium/internal/node/removal"
-	"consilium/internal/node/snapshot"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/policy"
 	"consilium/node/roster"
+	"consilium/node/roster/removal"
 	"consilium/node/tables"
+	"consilium/node/tables/mappings"
+	"consilium/node/tables/snapshot"
 )
 
 type doctorFlags struct {

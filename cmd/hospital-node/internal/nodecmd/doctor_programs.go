@@ -6,12 +6,12 @@ import (
 	"os/exec"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/noticelog"
-	"consilium/internal/node/readiness"
-	"consilium/internal/node/reads"
 	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/roster"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
+	"consilium/node/trainer/readiness"
+	"consilium/node/trainer/reads"
 	"consilium/protocol"
 )
 

@@ -10,9 +10,9 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/datacmd"
-	"consilium/internal/node/snapshot"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/tables/snapshot"
 )
 
 // tableHome is a home whose configured table is export.csv.

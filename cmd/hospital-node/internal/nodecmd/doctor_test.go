@@ -13,14 +13,14 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/durable"
-	"consilium/internal/node/health"
-	"consilium/internal/node/noticelog"
-	"consilium/internal/node/reads"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/health"
 	"consilium/node/nodetest"
-	"consilium/node/proposal"
 	"consilium/node/store"
+	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
+	"consilium/node/trainer/reads"
 )
 
 func TestDoctorComparesClocks(t *testing.T) {

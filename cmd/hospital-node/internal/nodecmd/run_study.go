@@ -18,10 +18,9 @@ import (
 	"consilium/cmd/hospital-node/internal/membercmd"
 	"consilium/internal/base/headroom"
 	"consilium/internal/base/words"
-	"consilium/internal/node/health"
-	"consilium/internal/testnet/processor"
 	"consilium/node"
 	"consilium/node/budget"
+	"consilium/node/health"
 	"consilium/node/job"
 	"consilium/node/record"
 	"consilium/node/roster"
@@ -31,6 +30,7 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/spdz/learning"
 	"consilium/testnet"
+	"consilium/testnet/processor"
 )
 
 type runFlags struct {

@@ -15,11 +15,11 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/cmd/hospital-node/internal/membercmd"
 	"consilium/internal/base/words"
-	"consilium/internal/node/evidence"
-	"consilium/internal/node/keyrequest"
-	"consilium/internal/node/removal"
 	"consilium/node"
+	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
+	"consilium/node/roster/removal"
+	"consilium/node/store/evidence"
 )
 
 // statusReport says what a hospital does and waits for.

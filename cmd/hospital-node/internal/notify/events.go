@@ -13,11 +13,11 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/internal/node/health"
+	"consilium/node/health"
 	"consilium/node/invitation"
-	"consilium/node/proposal"
 	"consilium/node/roster"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 const (

@@ -15,10 +15,10 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/node/health"
 	"consilium/node"
-	"consilium/node/proposal"
+	"consilium/node/health"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 const (

@@ -13,11 +13,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/node/health"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/proposal"
+	"consilium/node/health"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 func TestByDefaultOnlyDecisionsAreSentAndGathered(t *testing.T) {

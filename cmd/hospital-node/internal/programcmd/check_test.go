@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/model/loop"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/loop"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 )

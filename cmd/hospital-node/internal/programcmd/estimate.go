@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/pflag"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/footprint"
 	"consilium/node/trainer"
+	"consilium/node/trainer/footprint"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )

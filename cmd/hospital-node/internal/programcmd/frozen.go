@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/footprint"
 	"consilium/node/trainer"
+	"consilium/node/trainer/footprint"
 )
 
 // FrozenFlag is --frozen, which says how hospitals get a model's frozen tensors.

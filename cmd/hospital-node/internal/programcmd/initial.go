@@ -12,9 +12,9 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/node/packcheck"
-	"consilium/internal/node/reads"
 	"consilium/node/trainer"
+	"consilium/node/trainer/packcheck"
+	"consilium/node/trainer/reads"
 )
 
 // The initial weights are packed with a program, and so reach every hospital. This file has the part of `program check` that tests whether

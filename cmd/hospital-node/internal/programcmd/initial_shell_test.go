@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/node/reads"
-	"consilium/internal/node/scriptpack"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 	"consilium/node/trainer"
+	"consilium/node/trainer/reads"
+	"consilium/node/trainer/scriptpack"
 )
 
 // shellProgram speaks the frames of a training program, without the seconds that Python takes to start. The lines in place of %s set the

@@ -6,10 +6,10 @@ import (
 	"os"
 
 	"consilium/internal/base/words"
-	"consilium/internal/node/packcheck"
-	"consilium/internal/node/reads"
 	"consilium/model/table"
 	"consilium/node/trainer"
+	"consilium/node/trainer/packcheck"
+	"consilium/node/trainer/reads"
 )
 
 // searchPack looks for the patients of some tables in a pack whose binary files are in dir. files names the tables as a user does,

@@ -14,13 +14,13 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/packcheck"
-	"consilium/internal/node/programcheck"
-	"consilium/internal/node/scriptpack"
+	"consilium/model/curve"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
+	"consilium/node/trainer/packcheck"
+	"consilium/node/trainer/programcheck"
+	"consilium/node/trainer/scriptpack"
 	"consilium/testnet"
 )
 

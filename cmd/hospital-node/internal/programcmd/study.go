@@ -13,14 +13,14 @@ import (
 	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/programcheck"
-	"consilium/internal/node/reads"
+	"consilium/model/curve"
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/policy"
 	"consilium/node/study"
 	"consilium/node/trainer"
+	"consilium/node/trainer/programcheck"
+	"consilium/node/trainer/reads"
 )
 
 // studyCheckReport is the result of program check --study. It describes this hospital's patients, and is not sent anywhere.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/model/outofrange"
+	"consilium/model/outofrange"
 	"consilium/node/service"
 )
 

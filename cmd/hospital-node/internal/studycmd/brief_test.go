@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/model/outofrange"
+	"consilium/model/outofrange"
 	"consilium/node/service"
 )
 

@@ -13,8 +13,8 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
-	"consilium/internal/node/studyfiles"
 	"consilium/node/service"
+	"consilium/node/study/studyfiles"
 )
 
 type studyDeleteFlags struct {

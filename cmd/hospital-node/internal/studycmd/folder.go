@@ -6,10 +6,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/reads"
 	"consilium/node"
 	"consilium/node/service"
+	"consilium/node/study/catalogue"
+	"consilium/node/trainer/reads"
 )
 
 // DefineFolder adds --folder. No variable of the environment sets it, since it holds for one study.

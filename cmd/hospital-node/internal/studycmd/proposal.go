@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/node/catalogue"
-	"consilium/node/proposal"
 	"consilium/node/service"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 )
 
 // ProposeFromStdin proposes the files that a program writes to standard input, as JSON by their names.

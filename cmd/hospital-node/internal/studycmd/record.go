@@ -10,9 +10,9 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/account"
-	"consilium/internal/node/catalogue"
 	"consilium/node"
 	"consilium/node/record"
+	"consilium/node/study/catalogue"
 )
 
 type recordFlags struct {

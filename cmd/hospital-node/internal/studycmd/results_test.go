@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/model/curve"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/node/trainer"

@@ -7,9 +7,9 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/node/withdrawal"
 	"consilium/node/service"
 	"consilium/node/store"
+	"consilium/node/study/withdrawal"
 )
 
 // refuseStudy serves both `study reject` and `study stop`, which send the same answer: a reply without approval.

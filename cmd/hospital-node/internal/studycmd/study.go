@@ -15,12 +15,12 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
-	"consilium/internal/model/outofrange"
-	"consilium/internal/node/catalogue"
+	"consilium/model/outofrange"
 	"consilium/node"
-	"consilium/node/proposal"
 	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/proposal"
 )
 
 // Flags are the flags of the subcommands of `study`, each of which defines those that it needs.
@@ -239,7 +239,7 @@ func writeStudyFiles(ctx context.Context, f *Flags, hash string) error {
 	if err != nil {
 		return err
 	}
-	return writeNewFolder(f.files, files) // whose names node/proposal has checked
+	return writeNewFolder(f.files, files) // whose names node/study/proposal has checked
 }
 
 // approveStudy approves the study that the person read last under this name. If there is none, it shows the study first.

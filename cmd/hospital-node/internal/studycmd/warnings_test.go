@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/internal/node/catalogue"
-	"consilium/internal/node/studyfiles"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/study/catalogue"
+	"consilium/node/study/studyfiles"
 )
 
 func TestPeopleReadWhatAnApprovalOrADeletionPutsAtRisk(t *testing.T) {

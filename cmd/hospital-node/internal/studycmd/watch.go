@@ -12,10 +12,10 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/health"
-	"consilium/internal/node/modeluse"
+	"consilium/model/curve"
+	"consilium/node/health"
 	"consilium/node/results"
+	"consilium/node/results/modeluse"
 	"consilium/node/service"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
-	"consilium/internal/model/curve"
-	"consilium/internal/node/health"
 	"consilium/internal/test/require"
-	"consilium/node/proposal"
+	"consilium/model/curve"
+	"consilium/node/health"
 	"consilium/node/service"
+	"consilium/node/study/proposal"
 )
 
 func TestWatchPrintsALineForEachRound(t *testing.T) {

@@ -18,7 +18,7 @@ import (
 	"consilium/model/analysis/result"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
-	"consilium/model/internal/spline"
+	"consilium/model/spline"
 	"consilium/model/table"
 )
 

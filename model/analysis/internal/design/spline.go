@@ -10,7 +10,7 @@ import (
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/fitted"
 	"consilium/model/formula"
-	"consilium/model/internal/spline"
+	"consilium/model/spline"
 )
 
 // SplineTerm is ns(age, 3) or ns(age, knots = c(58, 70), Boundary.knots = c(40, 85)). As in R, knots that are not given lie at

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/model/na"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
+	"consilium/model/na"
 	"consilium/model/table"
 )
 

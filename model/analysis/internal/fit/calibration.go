@@ -3,10 +3,10 @@ package fit
 import (
 	"math"
 
-	"consilium/internal/model/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
+	"consilium/model/curve"
 	"consilium/model/ranking"
 	"consilium/model/table"
 )

@@ -5,8 +5,8 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/internal/model/curve"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/curve"
 	"consilium/model/table"
 )
 

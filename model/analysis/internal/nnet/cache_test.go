@@ -3,9 +3,9 @@ package nnet
 import (
 	"testing"
 
-	"consilium/internal/model/carry"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
+	"consilium/model/carry"
 	"consilium/model/table"
 )
 

@@ -3,11 +3,11 @@ package nnet
 import (
 	"math"
 
-	"consilium/internal/model/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
+	"consilium/model/curve"
 )
 
 // findFlaws returns the signs that a finished training is useless. glance is that of its answer.

@@ -1,9 +1,9 @@
 package nnet
 
 import (
-	"consilium/internal/model/curve"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
+	"consilium/model/curve"
 )
 
 // If no metric chooses, as in a regression, the result is the last model, which may have forgotten a hospital that left. With

@@ -1,8 +1,8 @@
 package nnet
 
 import (
-	"consilium/internal/model/curve"
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/curve"
 )
 
 // This file serves trainings that an earlier release of the software began.

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"consilium/model/analysis/internal/design"
-	"consilium/model/internal/neural"
+	"consilium/model/neural"
 )
 
 // Stored studies have weights in these shapes, and members on different releases must agree on them.

@@ -1,6 +1,6 @@
 package nnet
 
-import "consilium/internal/model/curve"
+import "consilium/model/curve"
 
 // Untested returns the network without any sum over its test patients. They are still held back, as the approvers have read, and as the
 // comparison with other studies assumes.

@@ -1,0 +1,217 @@
+// Package effects shows what an nnet has learned: its prediction as one input varies, with all other columns at their centres.
+//
+// It reads only an answer and its model, and never a table or a policy. So the result is the same at every hospital, and costs no privacy.
+package effects
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"consilium/model/analysis"
+	"consilium/model/fitted"
+	"consilium/model/formula"
+	"consilium/model/na"
+	"consilium/model/nnetcall"
+	"consilium/model/table"
+)
+
+const (
+	reach      = 2  // standard deviations by which a number varies to either side of its centre
+	gridPoints = 21 // of a number, unless its step allows fewer
+)
+
+// Effects has the effects of a model's inputs.
+type Effects struct {
+	Inputs  []Input  // the strongest first
+	LeftOut []string // inputs that the call subtracts, or that the training has given up
+	Related []string // inputs that share a level, so that varying one alone describes no real patient
+
+	model *fitted.Model
+}
+
+// Input is the effect of one variable.
+type Input struct {
+	Variable *table.Variable
+	Points   []Point
+	Missing  []float64 // the predictions for a missing value, if the model has a column for that
+	Size     float64   // the range of the predictions: of the class that varies most, or of the log hazard ratio
+}
+
+// Point is one value of an input.
+type Point struct {
+	Value       float64   // a number, or the index of a level
+	Predictions []float64 // one, or one for each class; NaN where the model gives none
+	IsJoined    bool      // the model cannot tell the level from another
+}
+
+// Of returns the effects in an answer. It returns nil unless that is an nnet of plain inputs, since terms such as age and I(age^2) cannot
+// vary one at a time.
+func Of(a analysis.Answer) *Effects {
+	call, isNetwork := nnetcall.Read(a.Question)
+	if !isNetwork || a.Model == nil || a.Model.Network == nil || call.Inputs.Find(isCompound) != nil {
+		return nil
+	}
+
+	e := &Effects{model: a.Model, LeftOut: findLeftOut(a, call)}
+	for _, name := range a.Model.Variables() {
+		e.Inputs = append(e.Inputs, vary(a.Model, a.Model.Dictionary.Find(name)))
+	}
+	if e.Inputs == nil {
+		return nil
+	}
+	e.Related = findRelated(a.Model.Variables(), call)
+
+	// Sizes are compared in single precision, lest a last digit that depends on the processor decide the order.
+	slices.SortStableFunc(e.Inputs, func(a, b Input) int { return cmp.Compare(float32(b.Size), float32(a.Size)) })
+	return e
+}
+
+// isCompound reports whether a part of a formula is a function or an interaction.
+func isCompound(e formula.Expr) bool {
+	return e.Kind == formula.Call || e.Kind == formula.Operator && e.Text != "+" && e.Text != "-"
+}
+
+func findLeftOut(a analysis.Answer, call nnetcall.Call) []string {
+	names := call.Inputs.Names()
+	if slices.Contains(names, ".") {
+		for _, v := range a.Variables {
+			names = append(names, v.Name)
+		}
+	}
+
+	used := slices.Concat(a.Model.Variables(), call.Outcome.Names(), []string{"."})
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(used, name) })
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+func findRelated(inputs []string, call nnetcall.Call) (names []string) {
+	for merged, by := range call.Lists()[nnetcall.MergedBy] {
+		for _, other := range by {
+			if slices.Contains(inputs, merged) && slices.Contains(inputs, other) {
+				names = append(names, merged, other)
+			}
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// vary computes the effect of one variable.
+func vary(whole *fitted.Model, v *table.Variable) Input {
+	m := restrict(whole, v.Name)
+	values := grid(m.Network, v)
+	joined := joinedLevels(m.Network, v)
+
+	in := Input{Variable: v}
+	for i, predictions := range predict(m, v.Name, values) {
+		in.Points = append(in.Points, Point{values[i], predictions, v.Levels != nil && slices.Contains(joined, v.Levels[i])})
+	}
+	if findColumn(m.Network, fitted.Factor{Variable: v.Name, Function: na.Indicator}) != nil {
+		in.Missing = predict(m, v.Name, []float64{math.NaN()})[0]
+	}
+
+	for output := range in.Points[0].Predictions {
+		low, high := in.extremes(output)
+		if m.Scale == fitted.Hazard {
+			low, high = math.Log(low), math.Log(high)
+		}
+		if high-low > in.Size {
+			in.Size = high - low
+		}
+	}
+	return in
+}
+
+// extremes returns the least and the greatest prediction of one output.
+func (in Input) extremes(output int) (low, high float64) {
+	low, high = math.Inf(1), math.Inf(-1)
+	if in.Missing != nil {
+		low, high = in.Missing[output], in.Missing[output]
+	}
+
+	for _, p := range in.Points {
+		if y := p.Predictions[output]; !math.IsNaN(y) {
+			low, high = min(low, y), max(high, y)
+		}
+	}
+	return low, high
+}
+
+// restrict returns the model of one variable. A column at its centre is standardised to 0, so the others drop out of the first layer.
+func restrict(whole *fitted.Model, variable string) *fitted.Model {
+	n := *whole.Network
+	isOther := func(c fitted.Standardised) bool { return c.Factors[0].Variable != variable }
+	first := n.Layers()[0]
+
+	var weights []float64
+	for unit, bias := range first.Bias {
+		weights = append(weights, bias)
+		for j, c := range n.Columns {
+			if !isOther(c) {
+				weights = append(weights, first.Weights[unit][j])
+			}
+		}
+	}
+	n.Weights = append(weights, n.Weights[len(first.Bias)*(1+len(n.Columns)):]...)
+	n.Columns = slices.DeleteFunc(slices.Clone(n.Columns), isOther)
+
+	return &fitted.Model{Scale: whole.Scale, Network: &n, Dictionary: whole.Dictionary}
+}
+
+// predict returns the outputs of a restricted model for each value.
+func predict(m *fitted.Model, variable string, values []float64) [][]float64 {
+	t := &table.Table{Dictionary: m.Dictionary, Rows: len(values), Columns: map[string][]float64{variable: values}}
+	if m.Scale == fitted.Class {
+		return m.Probabilities(t)
+	}
+	return slices.Collect(slices.Chunk(m.Predict(t), 1))
+}
+
+// grid returns the values through which a variable varies, in ascending order.
+func grid(n *fitted.Network, v *table.Variable) (values []float64) {
+	if v.Levels != nil {
+		for level := range v.Levels {
+			values = append(values, float64(level))
+		}
+		return values
+	}
+
+	c := findColumn(n, fitted.Factor{Variable: v.Name})
+	if c == nil { // only its absence counts, so any value will do
+		return []float64{min(max(0, v.Range[0]), v.Range[1])}
+	}
+
+	// Two standard deviations of a rare flag are less than its step.
+	radius := max(reach*c.SD, v.Step)
+	low := max(c.Mean-radius, v.Range[0])
+	high := min(c.Mean+radius, v.Range[1])
+	for i := range gridPoints {
+		x := low + (high-low)*float64(i)/(gridPoints-1)
+		if v.Step > 0 {
+			x = math.Round(x/v.Step) * v.Step
+		}
+		values = append(values, min(max(x, v.Range[0]), v.Range[1]))
+	}
+	return slices.Compact(values)
+}
+
+func findColumn(n *fitted.Network, f fitted.Factor) *fitted.Standardised {
+	at := slices.IndexFunc(n.Columns, func(c fitted.Standardised) bool { return c.Factors[0] == f })
+	if at < 0 {
+		return nil
+	}
+	return &n.Columns[at]
+}
+
+// joinedLevels returns the levels that are listed as joined, and the others without a column if several share the reference.
+func joinedLevels(n *fitted.Network, v *table.Variable) []string {
+	references := slices.DeleteFunc(slices.Clone(v.Levels), func(other string) bool {
+		return slices.Contains(n.Joined[v.Name], other) || findColumn(n, fitted.Factor{Variable: v.Name, Level: other}) != nil
+	})
+	if len(references) == 1 {
+		return n.Joined[v.Name]
+	}
+	return append(references, n.Joined[v.Name]...)
+}

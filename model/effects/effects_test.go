@@ -1,0 +1,127 @@
+package effects
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/model/analysis"
+	"consilium/model/fitted"
+	"consilium/model/na"
+	"consilium/model/table"
+)
+
+// drawAnswer returns a network with random weights, of a stage and of so many numbers. Their centres are stage II and 50.
+func drawAnswer(scale fitted.Scale, numbers int, hidden ...int) analysis.Answer {
+	d := &table.Dictionary{Variables: []table.Variable{{Name: "stage", Label: "<Stage>", Levels: []string{"I", "II", "III", "IV"}}}}
+	n := &fitted.Network{Hidden: hidden, Activation: "tanh", Missing: na.Typical, Tolerant: true, Joined: map[string][]string{"stage": {"IV"}}}
+	addColumn := func(f fitted.Factor, mean, sd float64) {
+		n.Columns = append(n.Columns, fitted.Standardised{Column: fitted.Column{Factors: []fitted.Factor{f}}, Mean: mean, SD: sd})
+	}
+	addColumn(fitted.Factor{Variable: "stage", Level: "II"}, 1, 0.5)
+	addColumn(fitted.Factor{Variable: "stage", Level: "III"}, 0, 0.4)
+	for i := range numbers {
+		d.Variables = append(d.Variables, table.Variable{Name: fmt.Sprint("x", i), Unit: "mg/dl", Range: [2]float64{40, 200}, Step: 1})
+		addColumn(fitted.Factor{Variable: fmt.Sprint("x", i)}, 50, 10)
+	}
+	addColumn(fitted.Factor{Variable: "x0", Function: na.Indicator}, 0, 0.5)
+	if scale == fitted.Class {
+		n.Levels = []string{"home", "ward", "dead"}
+	}
+
+	random := rand.New(rand.NewPCG(1, 2))
+	inputs := len(n.Columns)
+	for _, units := range append(slices.Clone(hidden), max(1, len(n.Levels))) {
+		for range units * (1 + inputs) {
+			n.Weights = append(n.Weights, random.NormFloat64())
+		}
+		inputs = units
+	}
+
+	a := analysis.Answer{Question: "nnet(y ~ . - later)", Model: &fitted.Model{Scale: scale, Network: n, Dictionary: d}}
+	a.Variables = append(d.Entries(nil), table.Entry{Name: "y"}, table.Entry{Name: "rare"})
+	return a
+}
+
+func TestEffectsAreThePredictionsForATypicalPatient(t *testing.T) {
+	for _, scale := range []fitted.Scale{fitted.Probability, fitted.Value, fitted.Hazard, fitted.Class} {
+		for _, hidden := range [][]int{nil, {3, 2}} {
+			a := drawAnswer(scale, 2, hidden...)
+			for _, in := range Of(a).Inputs {
+				if in.Variable.Name == "x0" {
+					in.Points = append(in.Points, Point{Value: math.NaN(), Predictions: in.Missing})
+				}
+
+				for _, p := range in.Points {
+					patient := &table.Table{Dictionary: a.Model.Dictionary, Rows: 1, Columns: map[string][]float64{"stage": {1}, "x0": {50}, "x1": {50}}}
+					patient.Columns[in.Variable.Name][0] = p.Value
+					want := a.Model.Predict(patient)
+					if scale == fitted.Class {
+						want = a.Model.Probabilities(patient)[0]
+					}
+					if !slices.EqualFunc(p.Predictions, want, func(a, b float64) bool { return math.Abs(a-b) <= 1e-9 }) {
+						t.Errorf("%s, hidden %v: %s = %v gives %v, want %v", scale, hidden, in.Variable.Name, p.Value, p.Predictions, want)
+					}
+				}
+			}
+		}
+	}
+}
+
+func TestInputsAreOrderedByTheirEffectWithinTheirRange(t *testing.T) {
+	a := drawAnswer(fitted.Value, 3)
+	a.Model.Network.Weights = []float64{0, 2, 0, 1, -2, 0, 0}
+	e := Of(a)
+	if got, want := e.Strongest(), "Strongest inputs: x1, stage and x0.\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+	for _, want := range []string{"prediction\nx1,40,mg/dl,false,,2\n", "x1,70,mg/dl,false,,-4\nstage,I,,false,,-4\n", "stage,IV,,true,,-4\n"} {
+		if !strings.Contains(e.CSV(), want) {
+			t.Errorf("want %q in:\n%s", want, e.CSV())
+		}
+	}
+}
+
+func TestARareFlagHasBothItsValues(t *testing.T) {
+	a := drawAnswer(fitted.Value, 1)
+	a.Model.Network.Columns[2].Mean = 0
+	a.Model.Network.Columns[2].SD = 0.1
+	if got := grid(a.Model.Network, &table.Variable{Name: "x0", Range: [2]float64{0, 1}, Step: 1}); !slices.Equal(got, []float64{0, 1}) {
+		t.Errorf("got %v, want 0 and 1", got)
+	}
+}
+
+func TestThePageFoldsWeakInputsAndNamesTheOthers(t *testing.T) {
+	for _, isConstant := range []bool{false, true} {
+		a := drawAnswer(fitted.Hazard, 149)
+		a.Model.Network.Tolerant = false // so stage IV has no prediction
+		if isConstant {
+			clear(a.Model.Network.Weights)
+		}
+		page, err := Of(a).HTML(nil)
+		require.NoError(t, err)
+
+		shown, folded, _ := strings.Cut(string(page), "<details")
+		if strings.Count(shown, "<svg") != 12 || strings.Count(folded, "<svg") != 138 || strings.Contains(shown+folded, "NaN") {
+			t.Errorf("want 12 and 138 plots without NaN, got:\n%s", page)
+		}
+		for _, want := range []string{"&lt;Stage&gt;", "mg/dl", "another level: IV.", "Left out of the model: later and rare.", "not causal"} {
+			if !strings.Contains(shown+folded, want) {
+				t.Errorf("the page lacks %q", want)
+			}
+		}
+	}
+}
+
+func TestOnlyPlainInputsHaveEffects(t *testing.T) {
+	a := drawAnswer(fitted.Value, 1)
+	for _, a.Question = range []string{"nnet(y ~ x0 + I(x0^2))", "nnet(y ~ x0 * stage)", "nnet(y ~ log(x0))", "lm(y ~ x0)"} {
+		if Of(a) != nil {
+			t.Errorf("%s has effects", a.Question)
+		}
+	}
+}

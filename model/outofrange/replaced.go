@@ -1,0 +1,79 @@
+package outofrange
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/model/analysis/result"
+	"consilium/model/na"
+	"consilium/model/reading"
+	"consilium/model/table"
+)
+
+// This file finds the signs of a wrong column, which a network with tolerant = TRUE must not hide.
+
+// Suspect is a variable that is replaced for so many patients that the table may have another unit, language or column.
+type Suspect struct {
+	Variable string
+	Patients int
+	// MayBeRare says that the table shares some levels with a private draft, which has probably dropped the others as rare.
+	MayBeRare bool
+}
+
+// RareLevels explains a [Suspect] that MayBeRare.
+const RareLevels = "A study with differential privacy lists only the answers that are common at its proposer."
+
+// Suspects returns those of some variables that are replaced for over a tenth of the patients with a value, unless these are very few.
+func Suspects(t *table.Table, variables []string) (all []Suspect) {
+	for _, v := range t.Dictionary.Entries(variables) {
+		replaced := countFates(t, v.Name, reading.Fate.IsSuspect)
+		if replaced < result.MinCount {
+			continue
+		}
+
+		hasValue := func(row int) bool { return !math.IsNaN(t.Columns[v.Name][row]) || t.Replaced[v.Name][row].IsSuspect() }
+		if 10*replaced > t.CountPatients(hasValue) {
+			sharesLevel := v.Levels != nil && na.Count(t.Columns[v.Name], math.IsNaN) < t.Rows
+			all = append(all, Suspect{v.Name, replaced, sharesLevel && slices.Equal(t.Dictionary.Missing, reading.FixedMissing)})
+		}
+	}
+	return all
+}
+
+// countFates counts the patients with a value of a variable whose fate passes a test.
+func countFates(t *table.Table, variable string, is func(reading.Fate) bool) int {
+	fates := t.Replaced[variable]
+	if fates == nil {
+		return 0
+	}
+	return t.CountPatients(func(row int) bool { return is(fates[row]) })
+}
+
+// IsReplacedHeap reports whether a finding names a number beyond the range that may mean "not measured". [Describe] includes it.
+func IsReplacedHeap(f table.Finding) bool { return f.Implausible && f.Rows > 0 }
+
+// IsLoneLevel reports whether a finding warns of a binary input that a table may write as "yes" or nothing.
+func IsLoneLevel(f table.Finding) bool {
+	return f.Implausible && strings.HasPrefix(f.Message, reading.LoneLevel)
+}
+
+func label(v table.Entry) string { return words.Capital(cmp.Or(v.Label, v.Name)) }
+
+// IsAtBottom reports the one sign of a larger unit that no range catches: creatinine in mg/dl fits a range of 0 to 900 µmol/l.
+func IsAtBottom(t *table.Table, variable string) bool {
+	const (
+		minValues = 20
+		minReach  = 0.02 // of the range
+	)
+
+	v := t.Dictionary.Find(variable)
+	values := slices.DeleteFunc(slices.Clone(t.Columns[variable]), math.IsNaN)
+	if v.Levels != nil || v.Date || len(values) < minValues {
+		return false
+	}
+	largest := slices.Max(values)
+	return largest > slices.Min(values) && largest-v.Range[0] < minReach*(v.Range[1]-v.Range[0])
+}

@@ -1,0 +1,239 @@
+package validation
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/model/fitted"
+	"consilium/model/formula"
+	"consilium/model/heading"
+	"consilium/model/na"
+	"consilium/model/nnetcall"
+	"consilium/model/reading"
+	"consilium/model/table"
+)
+
+// A model's file has neither the range of its outcome, nor its other level, nor its codes for a missing value. So this file reads an
+// outcome only where the cells leave no doubt.
+
+var errAbsent = errors.New("the file has no outcomes")
+
+// OutcomeOf returns the left side of an nnet's formula, without I() or factor() around it.
+func OutcomeOf(m *fitted.Model) formula.Expr {
+	call, _ := nnetcall.Read(m.Question)
+	e := call.Outcome
+	for e.Kind == formula.Call && len(e.Args) > 0 && slices.Contains([]string{"I", "factor", "as.factor", "ordered", "as.ordered"}, e.Text) {
+		e = e.Args[0]
+	}
+	return e
+}
+
+// IsTrue reports whether the level of a comparison says that it holds. Questions and dictionaries spell that differently.
+func IsTrue(level string) bool { return level == "TRUE" || level == formula.Truth[1] }
+
+// outcomes has a value for each row: a number, 1 for an event, 0 for none, or NaN.
+type outcomes struct {
+	values          []float64
+	event, nonEvent string // empty for a number
+	repeats         bool   // a patient has several rows
+}
+
+// file is a table of new patients for a model.
+type file struct {
+	model   *fitted.Model
+	data    []byte
+	mapping table.Mapping
+}
+
+func (f file) readOutcomes() (outcomes, error) {
+	e := OutcomeOf(f.model)
+	if f.model.Scale == fitted.Probability && e.Kind == formula.Name {
+		return f.readClasses(e.Text, cmp.Or(f.model.Outcome.Level, "1"), true)
+	}
+
+	isEquality := e.Kind == formula.Operator && (e.Text == "==" || e.Text == "!=")
+	if isEquality && e.Args[0].Kind == formula.Name && e.Args[1].Kind == formula.Text {
+		return f.readClasses(e.Args[0].Text, e.Args[1].Text, (e.Text == "==") == IsTrue(f.model.Outcome.Level))
+	}
+	return f.readNumbers(e)
+}
+
+// findColumns maps the outcome's variables to headers such as "Stay (days)", and returns these. The model's file has no label of its
+// outcome, and no unit of a compared one, so the reader alone would not take them.
+func (f *file) findColumns() (headers []string, err error) {
+	_, report, _, err := table.ReadWithLayout(f.data, &f.mapping, f.model.Dictionary)
+	if err != nil {
+		return nil, err
+	}
+
+	mapped := map[string]string{}
+	maps.Copy(mapped, f.mapping.Column)
+	f.mapping.Column = mapped
+	for _, name := range OutcomeOf(f.model).Names() {
+		pair := func(name string) heading.Match {
+			return heading.Pair([]heading.Variable{{Name: name, Unit: f.model.Outcome.Unit}}, report.Unused, heading.OtherUnit)[0]
+		}
+		match := pair(name)
+		twin := pair(heading.WithoutTwinNumber(name))
+
+		switch _, isMapped := mapped[name]; {
+		case isMapped, match.Closeness <= heading.FoldedName && !match.IsAmbiguous:
+		case match.Closeness <= heading.Overqualified && !match.IsAmbiguous:
+			mapped[name] = report.Unused[match.Columns[0]]
+			headers = append(headers, mapped[name])
+		case twin.Closeness <= heading.Overqualified, twin.Closeness == heading.OtherUnit:
+			return nil, fmt.Errorf("%q may not be its column; if it is, write column.%s = %[1]q in a table.toml", report.Unused[twin.Columns[0]], name)
+		}
+	}
+	return headers, nil
+}
+
+// read reads one more variable beside the model's own, which keep their columns.
+func (f file) read(v table.Variable) (*table.Table, error) {
+	d := *f.model.Dictionary
+	if d.Find(v.Name) != nil {
+		return nil, fmt.Errorf("the model also uses %s to predict", v.Name)
+	}
+	d.Variables = append(slices.Clone(d.Variables), v)
+
+	t, report, _, err := table.ReadWithLayout(f.data, &f.mapping, &d)
+	if err != nil {
+		return nil, err
+	}
+	if len(report.ColumnsOf(v.Name)) == 0 {
+		return nil, errAbsent
+	}
+	for _, finding := range report.Findings {
+		if finding.Decide && finding.Variable == v.Name {
+			return nil, fmt.Errorf("%s: %s", v.Name, finding.Message)
+		}
+	}
+	if na.Count(t.Columns[v.Name], na.IsGap) == t.Rows {
+		return nil, errAbsent
+	}
+	return t, nil
+}
+
+var opposites = map[string]string{"yes": "no", "Yes": "No", "1": "0", "TRUE": "FALSE"}
+
+// readClasses reads a column of two values, of which level is known. isEvent says whether that or the other is the event.
+func (f file) readClasses(name, level string, isEvent bool) (outcomes, error) {
+	others, err := f.findOtherValues(name, level)
+	switch {
+	case errors.Is(err, errAbsent):
+		return outcomes{}, err
+	case err != nil && opposites[level] != "": // a column that table.toml computes has no texts; any other error recurs below
+		others = []string{opposites[level]}
+	case err != nil:
+		return outcomes{}, err
+	case len(others) > 1:
+		return outcomes{}, fmt.Errorf("its column has %d values other than %q, and the model does not say what they mean; recode them in a "+
+			"table.toml", len(others), level)
+	case len(others) == 1 && level == "1" && canonical(others[0]) == "2" && OutcomeOf(f.model).Kind == formula.Name:
+		return outcomes{}, errors.New("its column is coded 1 and 2, where the model's event 1 may mean none; recode it in a table.toml")
+	case len(others) == 0:
+		others = []string{"not " + level}
+	}
+
+	levels := []string{others[0], level}
+	if !isEvent {
+		slices.Reverse(levels)
+	}
+	t, err := f.read(table.Variable{Name: name, Levels: levels})
+	if err != nil {
+		return outcomes{}, err
+	}
+	if rows := na.Count(t.Columns[name], na.IsInvalid); rows > 0 {
+		return outcomes{}, fmt.Errorf("its column has a third value in %s", words.Count(rows, "row"))
+	}
+	return outcomes{t.Columns[name], levels[1], levels[0], t.CountPatients(nil) < t.Rows}, nil
+}
+
+// findOtherValues returns the values of a column after table.toml's recoding, apart from one level and the missing ones.
+func (f file) findOtherValues(name, level string) (others []string, err error) {
+	recode := f.mapping.Recode[name]
+	f.mapping.Recode = maps.Clone(f.mapping.Recode)
+	delete(f.mapping.Recode, name) // free text cannot be recoded
+	t, err := f.read(table.Variable{Name: name, Text: true, File: []string{}})
+	if err != nil {
+		return nil, err
+	}
+
+	seen := map[string]bool{}
+	for _, text := range slices.Concat([]string{level, "?"}, reading.FixedMissing, f.mapping.Missing, f.model.Dictionary.Missing) {
+		seen[canonical(text)] = true
+	}
+	for _, text := range slices.Concat(t.Files[name], slices.Sorted(maps.Keys(recode))) { // a recoded gap is not among the texts
+		if meaning, isRecoded := recode[text]; isRecoded {
+			text = fmt.Sprint(meaning)
+		}
+		if !seen[canonical(text)] {
+			seen[canonical(text)] = true
+			others = append(others, text)
+		}
+	}
+	return others, nil
+}
+
+// canonical is equal for the spellings that the reader takes for one level: Yes and yes, or 1.0 and 1.
+func canonical(text string) string {
+	if x, err := strconv.ParseFloat(strings.Replace(text, ",", ".", 1), 64); err == nil {
+		return fmt.Sprint(x)
+	}
+	return strings.ToLower(text)
+}
+
+// readNumbers reads a numeric outcome, or a comparison of numbers.
+func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
+	var t *table.Table
+	columns := map[string]formula.Column{}
+	for _, name := range e.Names() {
+		if t, err = f.read(table.Variable{Name: name, Unit: f.model.Outcome.Unit, Range: reading.NoRange}); err != nil {
+			return found, err
+		}
+		if err := checkNumbers(name, t.Columns[name]); err != nil {
+			return found, err
+		}
+		columns[name] = formula.Column{Values: t.Columns[name]}
+	}
+	if t == nil {
+		return found, errAbsent
+	}
+
+	isBinary := f.model.Scale == fitted.Probability
+	c, err := e.Evaluate(t.Rows, columns)
+	if err != nil || isBinary != (c.Levels != nil) || isBinary && !IsTrue(f.model.Outcome.Level) {
+		return found, errors.New("it cannot be computed without the study's dictionary")
+	}
+
+	found = outcomes{values: c.Values, repeats: t.CountPatients(nil) < t.Rows}
+	if isBinary {
+		found.event = strings.TrimSuffix(strings.TrimPrefix(e.String(), "("), ")")
+		found.nonEvent = "not " + e.String()
+	}
+	return found, nil
+}
+
+// checkNumbers refuses limits, since leaving out the most extreme outcomes would bias the score, and what may be codes for a missing value.
+func checkNumbers(name string, values []float64) error {
+	if rows := na.Count(values, na.IsInvalid); rows > 0 {
+		return fmt.Errorf("%s is a limit or another text in %s; recode these in a table.toml", name, words.Count(rows, "row"))
+	}
+
+	plain := slices.DeleteFunc(slices.Clone(values), func(x float64) bool { return math.IsNaN(x) || slices.Contains(na.Codes, x) })
+	if len(plain) == 0 {
+		return nil
+	}
+	codes := na.CodesBeyond(slices.Min(plain), slices.Max(plain))
+	if rows := na.Count(values, func(x float64) bool { return slices.Contains(codes, x) }); rows > 0 {
+		return fmt.Errorf("%s seems to be a code such as -9 or 999 in %s; list it under missing in a table.toml", name, words.Count(rows, "row"))
+	}
+	return nil
+}

@@ -1,0 +1,73 @@
+package catalogue
+
+import (
+	"slices"
+
+	"consilium/node"
+	"consilium/node/study"
+	"consilium/node/study/defaults"
+	"consilium/node/study/newstudy"
+	"consilium/node/study/proposal"
+	"consilium/node/study/studyfiles"
+)
+
+// A repeated request returns its stored study, whatever has happened to tables or members since. A proposer cannot see the other
+// hospitals' tables, and only Request.Again may spend a privacy budget twice. The node and the command line both decide here.
+
+// Request says which stored studies a proposer accepts in place of a new one.
+type Request struct {
+	Ask   bool // any that this hospital takes part in, and not only those that have spent a privacy budget
+	Again bool // none that has finished
+}
+
+// Answers reports whether the study would answer a request with the same files.
+func (e *Entry) Answers(r Request) bool {
+	finished := e.State == proposal.Finished
+	switch {
+	case e.State == proposal.Over, finished && r.Again:
+		return false
+	case finished && e.Study.Spec.Privacy != nil && e.Study.MayRead(e.Self): // its budget is spent, even if its results were deleted
+		return true
+	case !r.Ask, studyfiles.IsDeleted(node.StudyDir(e.Catalogue.home, e.Study.Hash)):
+		return false
+	}
+
+	// A node that has declined by itself before the start has left the decision open.
+	if said := e.Study.Said(e.Self); said == nil || said.Follows && !said.Begun {
+		return !finished
+	}
+	return e.Study.Approved().Has(e.Self)
+}
+
+// WasWrittenAs reports whether the study's file is the written one, apart from the defaults that a node adds. unreadable are those that a
+// node may have withheld for the sake of older members.
+func (e *Entry) WasWrittenAs(written []byte, unreadable newstudy.Keys) bool {
+	stored := e.Study.Proposal.Files[proposal.StudyFile]
+	isProposalOf := func(text []byte) bool { return defaults.IsProposalOf(stored, text) }
+	return isProposalOf(written) || slices.ContainsFunc(e.completions(written, unreadable), isProposalOf)
+}
+
+// completions returns the texts that a node may have made of a private program's study file under the entry's roster. Only these have
+// defaults below their first lines.
+func (e *Entry) completions(written []byte, unreadable newstudy.Keys) (texts [][]byte) {
+	if stored := e.Study.Spec; stored.Privacy == nil || stored.Kind() != study.Program {
+		return nil
+	}
+
+	// A study that cannot be parsed or completed with the stored files was never proposed with them.
+	read := func(name string) ([]byte, error) { return e.Study.Proposal.Files[name], nil }
+	spec, err := study.Parse(written, read)
+	if err != nil {
+		return nil
+	}
+	for _, without := range slices.Compact([]newstudy.Keys{{}, unreadable}) {
+		versions, _ := newstudy.Versions(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds(), Without: without}, read)
+		for _, version := range versions {
+			texts = append(texts, version.Text())
+		}
+	}
+	return texts
+}
+
+// SpendsAgain ends the lines of an approval text on the studies that a private one repeats. The proposer's command warns if it finds it.
+const SpendsAgain = "Asking again draws new noise, and uses the budget again."

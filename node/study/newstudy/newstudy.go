@@ -1,0 +1,157 @@
+// Package newstudy gives a new study its defaults, whether it is proposed, demonstrated or swept.
+//
+// A key that a study lacks must keep its meaning, because stored studies were approved and begun with it. A better default is therefore
+// written into the text of each new study. Package defaults edits the text, and this one, which can import study, decides on the edits.
+package newstudy
+
+import (
+	"fmt"
+
+	"consilium/model/analysis"
+	"consilium/node/study"
+	"consilium/node/study/defaults"
+	"consilium/node/trainer/footprint"
+	"consilium/protocol"
+)
+
+// Federation is what the defaults depend on, besides the study.
+type Federation struct {
+	Thresholds protocol.Thresholds
+	Without    Keys  // that a member cannot read, or that a testnet does without
+	Carried    *bool // whether the training that the study repeats has carried gradients; nil if it repeats none
+}
+
+// Keys is a set of the defaults that can be withheld.
+type Keys struct {
+	Colluders    bool // the quorum that this key asks for
+	StrictQuorum bool // that quorum, if it is the strict one
+	SafeQuorum   bool
+	Selection    bool
+	Stopping     bool
+	Carry        bool
+	CarryByAll   bool // the condition that all networks can carry; in 0.8.0 one was enough
+	Masked       bool // the scheme of a federation that tolerates Byzantine members
+}
+
+// maxSteps bounds the defaults that one study can take. Each is taken once, so only a fault in [Next] can reach it.
+const maxSteps = 32
+
+// Complete returns a study with all the defaults that it lacks. It must not be settled yet. read reads the files that it names.
+func Complete(s *study.Study, f Federation, read func(name string) ([]byte, error)) (*study.Study, error) {
+	all, err := steps(s, f, read)
+	if err != nil {
+		return nil, err
+	}
+	return all[len(all)-1], nil
+}
+
+// Versions returns each form in which this release or an earlier one may have proposed a study, the result of [Complete] last. A node
+// looks for all of them among its proposals, so that the same file does not start a second study after an upgrade.
+func Versions(s *study.Study, f Federation, read func(name string) ([]byte, error)) ([]*study.Study, error) {
+	var releases []Federation
+	if QuorumForColluders(s, f.Thresholds) != "" { // before 0.8.0, the key colluders did not raise the quorum
+		earlier := f
+		earlier.Without.Colluders = true
+		releases = append(releases, earlier)
+	}
+
+	// 0.8.0 wrote carry whatever the other networks and earlier studies were.
+	earlier := f
+	earlier.Without.CarryByAll = true
+	earlier.Carried = nil
+	if defaultsToCarry(s, earlier) != defaultsToCarry(s, f) {
+		releases = append(releases, earlier)
+	}
+
+	var all []*study.Study
+	for _, release := range append(releases, f) {
+		versions, err := steps(s, release, read)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, versions...)
+	}
+	return all, nil
+}
+
+// steps returns a study as it was written, and after each default that [Next] gives it. The scheme of [withMasked] comes last.
+func steps(s *study.Study, f Federation, read func(name string) ([]byte, error)) ([]*study.Study, error) {
+	all := []*study.Study{s}
+	for range maxSteps {
+		text := Next(s, f)
+		if text == nil {
+			if masked := withMasked(s, f, read); masked != nil {
+				all = append(all, masked)
+			}
+			return all, nil
+		}
+
+		var err error
+		if s, err = study.Parse(text, read); err != nil {
+			return nil, err
+		}
+		all = append(all, s)
+	}
+	return nil, fmt.Errorf("cannot complete %s: it still lacks a default after %d were added. Report this fault, with the study file",
+		s.Name, maxSteps)
+}
+
+// Next is one step of [Complete]. It returns the study's text with one more default, or nil if it lacks none but the scheme.
+//
+// The defaults of a new release must come last, so that [Versions] includes what the earlier releases made of the same file. The quorum
+// for colluders cannot, since it takes the place of the safe one.
+func Next(s *study.Study, f Federation) []byte {
+	quorum := QuorumForColluders(s, f.Thresholds)
+	if quorum != "" && !f.Without.Colluders && (quorum == study.QuorumSafe || !f.Without.StrictQuorum) {
+		return defaults.WithQuorum(s.Text(), quorum)
+	}
+
+	switch {
+	case !f.Without.SafeQuorum && s.DefaultsToSafeQuorum(f.Thresholds):
+		return defaults.WithSafeQuorum(s.Text())
+	case !f.Without.Selection && s.DefaultsToFullest():
+		return defaults.WithFullest(s.Text())
+	}
+	if text := withPrivateDefaults(s, f.Thresholds); text != nil {
+		return text
+	}
+
+	switch {
+	case !f.Without.Stopping && s.Stopping == "" && mayStopEarly(s, f.Thresholds):
+		return defaults.WithStoppingForAll(s.Text())
+	case defaultsToCarry(s, f):
+		return defaults.WithCarry(s.Text())
+	}
+	return nil
+}
+
+// mayStopEarly reports whether a study has a patience: its own, its script's or its network's.
+func mayStopEarly(s *study.Study, t protocol.Thresholds) bool {
+	if s.Patience == 0 && s.Kind() == study.Program {
+		plan, err := s.ExternalPlan(t)
+		return err == nil && plan.Rule.Patience > 0
+	}
+	return s.Patience > 0 || s.Kind() == study.Questions && s.Questions().SelectsModel()
+}
+
+// Context is [Complete] for questions that are asked without a study. Each question takes only the defaults that apply to it. Carry
+// also depends on the other questions, so the caller clears it unless [AllCanCarry] holds for them.
+func Context(c analysis.Context) analysis.Context {
+	c.Fullest = true
+	c.StopForAll = true
+	c.Carry = true
+	return c
+}
+
+// withPrivateDefaults returns the text of a private program's study with its clip, rate and scheme, or nil if it needs no change.
+func withPrivateDefaults(s *study.Study, t protocol.Thresholds) []byte {
+	if s.Kind() != study.Program || s.Privacy == nil {
+		return nil
+	}
+
+	plan, err := s.ExternalPlan(t)
+	if err != nil { // the study is refused with this error later
+		return nil
+	}
+	return defaults.Record(s.Text(), footprint.Model(plan.Bundle))
+}

@@ -1,0 +1,54 @@
+package newstudy
+
+import (
+	"slices"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/node/study"
+	"consilium/node/study/defaults"
+	"consilium/protocol"
+)
+
+func TestMaskedIsTheDefaultWithByzantineMembers(t *testing.T) {
+	const regression = "dictionary = 'd.toml'\nanalysis = {Q = 'lm(age ~ sex)'}\n"
+	read := func(string) ([]byte, error) {
+		return []byte("[variable]\nage = {range = [18, 110], step = 1}\nsex = {levels = ['f', 'm']}\n"), nil
+	}
+
+	for _, c := range []struct {
+		text  string
+		liars int
+		want  string
+	}{
+		{regression, 1, "masked"},
+		{private, 1, "masked"},
+		{network + "scheme = 'auto' # whichever", 1, "masked"},
+		{task + "colluders = 2", 1, "masked"},
+		{regression, 0, "shamir"},
+		{regression + "scheme = 'shamir'", 1, "shamir"},
+		{regression + "scheme = 'paillier'", 1, "paillier"},
+		{regression + "packing = 1", 1, "shamir"},
+		{regression + "reveal = 'answer'", 1, "spdz"},
+	} {
+		written, err := study.Parse([]byte("name = 's'\n"+c.text), read)
+		require.NoError(t, err)
+		f := Federation{Thresholds: protocol.Thresholds{Parties: 8, Liars: c.liars}}
+		versions, err := Versions(written, f, read)
+		require.NoError(t, err)
+
+		proposal := versions[len(versions)-1]
+		if proposal.Scheme != c.want || !defaults.IsProposalOf(proposal.Text(), written.Text()) {
+			t.Errorf("with f = %d, want scheme %s and the written text in:\n%s", c.liars, c.want, proposal.Text())
+		}
+
+		// A private study that is proposed again after an upgrade must not be charged twice.
+		f.Without.Masked = true
+		earlier, err := Complete(written, f, read)
+		require.NoError(t, err)
+		isEarlier := func(s *study.Study) bool { return s.Hash() == earlier.Hash() }
+		if earlier.Scheme != written.Scheme || !slices.ContainsFunc(versions, isEarlier) {
+			t.Errorf("the versions lack the proposal of 0.9.0:\n%s", earlier.Text())
+		}
+	}
+}

@@ -1,0 +1,430 @@
+package cohort
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/mozillazg/go-unidecode"
+
+	"consilium/internal/base/words"
+	"consilium/model/analysis"
+	"consilium/model/formula"
+	"consilium/model/outcome"
+	"consilium/model/reading"
+	"consilium/model/table"
+	"consilium/testnet/input"
+)
+
+// Asked says what the questions refer to, so that mistakes in other columns can be ignored. It converts from testnet.Asked.
+type Asked struct {
+	Variables  []string // as they are called in the questions; nil: all
+	Questions  []string // as they are written, for the variables that group rows
+	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
+	Population string
+	Complete   any  // the study's key of that name
+	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
+	KeepsNames bool // a draft's variables are not renamed as the questions call them
+
+	Loaded map[string][]byte // by file, as in [reading.Options]
+
+	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
+	Seed  uint64 // of the split
+
+	// AsRelease090 drafts and splits as releases up to 0.9.0 did, so that the runs which they saved compute as before.
+	AsRelease090 bool
+	// These are as in [reading.Options].
+	AsRelease0110, AsRelease0120, AsRelease0130, AsRelease0140 bool
+}
+
+// draftOptions returns what a draft needs to know about the questions. An outcome whose levels the user lists is left to
+// [Cohort.SetLevels].
+func (a Asked) draftOptions() reading.Options {
+	if a.AsRelease090 {
+		return reading.Options{AsRelease0110: true, AsRelease0120: true, AsRelease0130: true}
+	}
+
+	options := outcome.DraftOptions(a.Questions)
+	options.AsRelease0110 = a.AsRelease0110
+	options.AsRelease0120 = a.AsRelease0120
+	options.AsRelease0130 = a.AsRelease0130 || a.AsRelease0120
+	options.AsRelease0140 = a.AsRelease0140
+	if a.AsRelease0110 && options.Training != nil {
+		options.Training.Events = nil
+	}
+	options.Outcomes = slices.DeleteFunc(options.Outcomes, func(o reading.Outcome) bool {
+		return slices.ContainsFunc(a.Levels, func(entry string) bool { return strings.HasPrefix(entry, o.Name+"=") })
+	})
+	return options
+}
+
+// NamesIn returns the names in some questions, without that of a data frame, which may resemble a column's.
+func NamesIn(questions []string) (all []string) {
+	for _, text := range questions {
+		e, err := analysis.Parse(text)
+		if err != nil {
+			e, err = formula.Parse(text)
+		}
+		if err == nil { // else the question says what is wrong
+			all = append(all, e.Names()...)
+		}
+	}
+
+	return all
+}
+
+// clustersOf returns the variables by which questions group rows, in cluster = id, cluster(id) and (1 | id). only has those that they
+// use nowhere else.
+func clustersOf(questions []string) (all, only []string) {
+	var elsewhere []string
+	var visit func(e formula.Expr)
+	visit = func(e formula.Expr) {
+		last := len(e.Args) - 1
+		// The three forms are (1 | id), cluster = id and cluster(id). In each the last argument is the grouping variable.
+		groups := last == 1 && (e.Text == "|" && e.Args[0].Kind == formula.Number || e.Text == "=" && e.Args[0].Text == "cluster") ||
+			last == 0 && e.Kind == formula.Call && e.Text == "cluster"
+		switch {
+		case groups && e.Args[last].Kind == formula.Name:
+			all = words.Add(all, e.Args[last].Text)
+		case groups && e.Args[last].Text == ":" && e.Args[last].Names() != nil: // the groups of a:b lie within those of b
+			names := e.Args[last].Names()
+			all = words.Add(all, names[len(names)-1])
+			elsewhere = append(elsewhere, names...)
+		case e.Kind == formula.Name:
+			elsewhere = append(elsewhere, e.Text)
+		default:
+			for _, argument := range e.Args {
+				visit(argument)
+			}
+		}
+	}
+
+	for _, text := range questions {
+		if e, err := formula.Parse(text); err == nil { // else the question says what is wrong
+			visit(e)
+		}
+	}
+	return all, slices.DeleteFunc(slices.Clone(all), func(name string) bool { return slices.Contains(elsewhere, name) })
+}
+
+// offsetsOf returns the variables that questions use in offsets and nowhere else.
+func offsetsOf(questions []string) (only []string) {
+	var elsewhere []string
+	for _, text := range questions {
+		e, err := analysis.Parse(text)
+		if err != nil { // the question says what is wrong
+			continue
+		}
+
+		rest := e.Replace(func(term formula.Expr) formula.Expr {
+			if term.Kind != formula.Call || term.Text != "offset" {
+				return term
+			}
+			only = append(only, term.Names()...)
+			return formula.Expr{Kind: formula.Number, Text: "1"}
+		})
+		elsewhere = append(elsewhere, rest.Names()...)
+	}
+
+	return slices.DeleteFunc(only, func(name string) bool { return slices.Contains(elsewhere, name) })
+}
+
+// FromFiles reads a user's tables, each a data file or a table.toml. Several tables become one hospital each, named after the
+// file; a single one is partitioned among that many hospitals (0: the default). Without a dictionary it drafts one.
+func FromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
+	c, left, err := Read(ctx, dictionary, files, hospitals, about)
+	if err == nil && left != nil && slices.Contains(about.Variables, ".") {
+		c.Notes = append(c.Notes, DescribeLeftOut("The dot", left))
+	}
+	return c, err
+}
+
+// Read is [FromFiles], but returns the columns that are no variables instead of noting them.
+func Read(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, []table.LeftOut, error) {
+	if err := CheckSplit(about.Split, len(files)); err != nil {
+		return nil, nil, &input.Error{Cause: err}
+	}
+
+	c, left, err := readFiles(ctx, dictionary, files, about)
+	if err == nil {
+		err = c.makeHospitals(ctx, files, hospitals, about, left)
+	}
+	if err != nil {
+		return nil, nil, &input.Error{Cause: err}
+	}
+
+	if namesColumn(about.Split) {
+		left = append(left, c.dropSiteVariable(about)...)
+	}
+	return c, left, nil
+}
+
+// makeHospitals partitions a single table, and checks the number and the names of the hospitals.
+func (c *Cohort) makeHospitals(ctx context.Context, files []string, hospitals int, about Asked, left []table.LeftOut) error {
+	switch {
+	case len(files) == 1:
+		a, err := c.assignRows(ctx, files[0], about, left, hospitals)
+		if err != nil {
+			return err
+		}
+		if c.partition(a.names, a.owners); a.note != "" {
+			c.Notes = append(c.Notes, a.note)
+		}
+	case hospitals != 0 && hospitals != len(files):
+		return fmt.Errorf("--hospitals is %d, but there are %d tables: leave --hospitals out, or give a single table to partition",
+			hospitals, len(files))
+	}
+
+	for i, name := range c.Names {
+		if slices.Contains(c.Names[:i], name) {
+			return fmt.Errorf("hospitals are named after their files, and two files would give the name %q: rename one of them", name)
+		}
+	}
+	return nil
+}
+
+// CheckSplit checks Asked.Split for a number of tables, before any of them is read.
+func CheckSplit(text string, tables int) error {
+	if text == "" {
+		return nil
+	}
+	if _, err := parseSplit(text, 0); err != nil && !namesColumn(text) {
+		return err
+	}
+	if tables != 1 {
+		return fmt.Errorf("split partitions a single table, but %d were given: give one table, or leave out split", tables)
+	}
+	return nil
+}
+
+// Headers returns the headers of a table and the names in its table.toml. It leaves the bytes of a pipe or a command in the mapping, and any
+// error to the reading of the cells.
+func Headers(ctx context.Context, m *table.Mapping) []string {
+	data, err := m.Load(ctx)
+	if err != nil {
+		return nil
+	}
+	if !isPlainFile(m) && !m.IsListing() {
+		m.Options.Loaded = data
+	}
+
+	_, report, err := table.Read(data, m, &table.Dictionary{})
+	if err != nil {
+		return nil
+	}
+	return slices.AppendSeq(report.Unused, maps.Keys(m.Column))
+}
+
+// readFiles reads each file as one hospital's table. It also returns the columns that are no variables.
+func readFiles(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, []table.LeftOut, error) {
+	var d *table.Dictionary
+	var mappings []*table.Mapping
+	var err error
+	if dictionary != "" {
+		if d, err = table.ReadDictionary(dictionary); err != nil {
+			return nil, nil, err
+		}
+	}
+
+	c := &Cohort{}
+	options := asked.draftOptions()
+	options.Tolerance = outcome.ToleranceOf(asked.Questions, outcome.Selection{Population: asked.Population, Complete: asked.Complete})
+	_, clusters := clustersOf(asked.Questions)
+	for _, file := range files {
+		m, err := table.MappingOf(file)
+		if err != nil {
+			return nil, nil, err
+		}
+		m.Asked = asked.Variables
+		m.Options = options
+		m.Options.Loaded = asked.Loaded[file]
+		m.Clusters = clusters
+		m.Offsets = offsetsOf(asked.Questions)
+		m.Inspect = asked.Variables == nil // no question reads a file
+		for _, entry := range asked.Levels {
+			name, _, _ := strings.Cut(entry, "=")
+			m.Categories = append(m.Categories, name)
+		}
+		mappings = append(mappings, m)
+		c.Names = append(c.Names, HospitalName(file))
+	}
+
+	var reports []*table.Report
+	var left []table.LeftOut
+	if c.Dictionary, c.Tables, reports, left, err = table.Together(ctx, mappings, d); err != nil {
+		return nil, nil, err
+	}
+	if d == nil {
+		c.markNumbers()
+		c.Drafted = Describe(c.Dictionary)
+		if err := c.renameAsAsked(asked, left, reports); err != nil {
+			return nil, nil, err
+		}
+	} else {
+		left = UnusedColumns(reports...)
+	}
+
+	subtracted := outcome.Subtracted(asked.Questions)
+	used := slices.DeleteFunc(slices.Clone(asked.Variables), func(name string) bool { return slices.Contains(subtracted, name) })
+	for i, name := range used {
+		if v := c.Dictionary.Called(name); v != nil && name != "." && name != "hospital" {
+			used[i] = v.Name
+		}
+	}
+	for i, r := range reports {
+		if used != nil {
+			r.About(c.Dictionary, used, asked.Population)
+		}
+		if !asked.Strict {
+			r.Overlook()
+		}
+		if err := r.Err(); err != nil && options.Training != nil && mappings[i].File == files[i] {
+			return nil, nil, fmt.Errorf("%w.\nA rehearsal takes a table.toml in place of the table, if it also has file = %q", err, files[i])
+		} else if err != nil {
+			return nil, nil, err
+		}
+	}
+	c.Notes = c.describeReading(reports, asked)
+	if warnings := outcome.Warnings(options.Outcomes, c.Tables, d == nil); warnings != nil {
+		c.Notes = append(c.Notes, strings.Join(warnings, " "))
+	}
+	return c, left, nil
+}
+
+// describeReading says how the tables were read. It gives each note once, with all hospitals to which it applies.
+func (c *Cohort) describeReading(reports []*table.Report, asked Asked) (lines []string) {
+	of := map[string][]string{}
+	for i, r := range reports {
+		account := []string{r.Account.String()}
+		if r.Folder != nil {
+			account = append([]string{r.Folder.Reading()}, r.Folder.Lines()...)
+		}
+		for _, note := range slices.Concat(account, r.Notes(asked.Variables), describeHeaps(c.Tables[i], asked)) {
+			if of[note] == nil {
+				lines = append(lines, note)
+			}
+			of[note] = append(of[note], r.Source)
+		}
+	}
+
+	for i, note := range lines {
+		lines[i] = strings.Join(of[note], ", ") + ": " + note
+	}
+	return lines
+}
+
+// describeHeaps names the numbers of a statistical question that lie within their range and yet look like a code for "not measured", as
+// `data check` does. A training gets no such notes: it reads all columns, among which true heaps, such as 30 of 30 days, are common.
+func describeHeaps(t *table.Table, asked Asked) []string {
+	if len(asked.Questions) == 0 || outcome.TrainingOf(asked.Questions, nil) != nil {
+		return nil
+	}
+
+	variables := asked.Variables
+	if slices.Contains(variables, ".") {
+		variables = nil
+	}
+	heaps := table.Report{Findings: t.Implausible(variables)}
+	return heaps.Notes(nil)
+}
+
+// renameAsAsked renames the variables of a drafted dictionary as the questions call them. Questions may use the columns' names in any
+// letter case. For a column that is no variable, the error gives the reason.
+func (c *Cohort) renameAsAsked(asked Asked, left []table.LeftOut, reports []*table.Report) error {
+	if err := CheckTwins(c.Dictionary, left, asked.Variables); err != nil {
+		return err
+	}
+
+	for _, name := range asked.Variables {
+		if name == "hospital" || name == "." { // of strata(hospital) and y ~ .
+			continue
+		}
+
+		v := c.Dictionary.Called(name)
+		if v == nil {
+			if err := CheckUsable(left, name); err != nil {
+				return err
+			}
+			continue // the question names what was probably meant
+		}
+
+		if v.Name == name || asked.KeepsNames {
+			continue
+		}
+
+		for _, t := range c.Tables {
+			t.Columns[name] = t.Columns[v.Name]
+			if v.File != nil {
+				t.Files[name] = t.Files[v.Name]
+			}
+		}
+
+		if slices.Contains(asked.Variables, v.Name) { // both are asked about
+			also := *v
+			also.Name = name
+			c.Dictionary.Variables = append(c.Dictionary.Variables, also)
+			continue
+		}
+
+		for _, r := range reports {
+			r.Rename(v.Name, name)
+		}
+
+		v.Name = name
+	}
+	return nil
+}
+
+// maxNameLength limits a derived name of a hospital to what a roster allows.
+const maxNameLength = 60
+
+// HospitalName derives a hospital's name from the name of its file.
+func HospitalName(file string) string {
+	name := filepath.Base(file)
+	for _, ending := range []string{".gz", ".zip"} {
+		name = strings.TrimSuffix(name, ending)
+	}
+
+	name = latinName(strings.TrimSuffix(name, filepath.Ext(name)))
+	if name == "table" || name == "" { // as every home has one
+		name = latinName(filepath.Base(filepath.Dir(file)))
+	}
+	if name == "" {
+		return "hospital"
+	}
+	return name[:min(len(name), maxNameLength)]
+}
+
+// latinName transliterates a name to the letters that a roster allows: koeln for Köln, athena for Αθήνα.
+func latinName(text string) string {
+	return table.PlainName(unidecode.Unidecode(table.PlainName(text, "-")), "-")
+}
+
+// Describe lists the variables in a line.
+func Describe(d *table.Dictionary) string {
+	var list []string
+	for _, v := range d.Variables {
+		switch {
+		case v.Identifier:
+			list = append(list, v.Name+" (identifier)")
+		case v.Text:
+			list = append(list, v.Name+" (free text)")
+		case v.File != nil:
+			list = append(list, v.Name+" (files: "+strings.Join(v.File, ", ")+")")
+		case v.Levels != nil:
+			list = append(list, v.Name+" ("+strings.Join(v.Levels, ", ")+")")
+		case v.Range == reading.NoRange:
+			list = append(list, v.Name+" (a number)")
+		case v.Date:
+			day := func(n float64) string { return time.Unix(int64(n)*24*60*60, 0).UTC().Format(time.DateOnly) }
+			list = append(list, fmt.Sprintf("%s (%s to %s)", v.Name, day(v.Range[0]), day(v.Range[1])))
+		default:
+			list = append(list, fmt.Sprintf("%s (%v to %v)", v.Name, v.Range[0], v.Range[1]))
+		}
+	}
+	return strings.Join(list, ", ")
+}

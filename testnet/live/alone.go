@@ -1,0 +1,227 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"consilium/model/analysis"
+	"consilium/model/curve"
+	"consilium/model/table"
+	"consilium/node/job"
+	"consilium/node/roster"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/node/tables"
+	"consilium/protocol"
+	"consilium/testnet/reference"
+)
+
+const lossMetric = "loss"
+
+// errNoComparison says that a study's training cannot be repeated at one hospital.
+var errNoComparison = errors.New("only a small nnet without privacy is compared with each hospital alone")
+
+// comparison trains a study's network at each hospital alone, with the same settings, and tests it on the test patients of all.
+// After each round a hospital keeps its best model so far, chosen on those very patients, which favours it over the joint model.
+type comparison struct {
+	question analysis.Together // the network
+	alone    analysis.Together // its baseline
+	names    []string
+	tables   []*table.Table
+	states   []analysis.Known // nil once a hospital's training has ended
+	best     [][]losses       // by hospital and round
+
+	// The nodes cannot test a model on the patients of a hospital that is away. So their training is repeated here, with the same sets.
+	jointState analysis.Known // nil if it has diverged
+	joint      []losses       // by round
+}
+
+// losses are the evaluations of one model, by the hospital whose test patients they cover.
+type losses []analysis.Evaluation
+
+// over returns the mean loss on the test patients of the hospitals that a function admits, and their number.
+func (l losses) over(admits func(hospital int) bool) (loss float64, tested int) {
+	for i, e := range l {
+		if admits(i) && e.Tested > 0 {
+			loss += e.Metrics[lossMetric] * float64(e.Tested)
+			tested += e.Tested
+		}
+	}
+	if tested == 0 {
+		return math.Inf(1), 0
+	}
+	return loss / float64(tested), tested
+}
+
+func (l losses) overall() float64 {
+	loss, _ := l.over(func(int) bool { return true })
+	return loss
+}
+
+// point returns the loss on all test patients as a point of a curve.
+func (l losses) point(round int) curve.Point {
+	loss, tested := l.over(func(int) bool { return true })
+	return curve.Point{Round: round, Tested: tested, Metrics: map[string]float64{lossMetric: loss}}
+}
+
+// newComparison reads each home's table as its node does. question is the network's number in the study, from 1.
+func newComparison(ctx context.Context, members *roster.Roster, homes []string, s *study.Study, question int) (*comparison, error) {
+	c := &comparison{best: make([][]losses, len(homes)), jointState: analysis.Known{}}
+	for i, home := range homes {
+		party := protocol.Party(i + 1)
+		work, err := readWork(ctx, job.Place{Home: home, Roster: members, Self: party, Together: true}, s)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", members.Name(party), err)
+		}
+		if question < 1 || question > len(work.Ask) {
+			return nil, errNoComparison
+		}
+		c.question = work.Ask[question-1 : question]
+		c.alone = c.question.Baseline()
+		c.names = append(c.names, members.Name(party))
+		c.tables = append(c.tables, work.Rows)
+		if c.question.Weights() > reference.MaxComparedWeights {
+			return nil, errNoComparison
+		}
+		c.states = append(c.states, reference.Standardise(c.alone, work.Rows))
+	}
+	return c, nil
+}
+
+func readWork(ctx context.Context, place job.Place, s *study.Study) (rounds.Questions, error) {
+	if s.Kind() != study.Questions || s.Privacy != nil {
+		return rounds.Questions{}, errNoComparison
+	}
+	snapshot, err := tables.Current(ctx, place.Home)
+	if err != nil {
+		return rounds.Questions{}, err
+	}
+	mapping, err := snapshot.Mapping()
+	if err != nil {
+		return rounds.Questions{}, err
+	}
+	j, err := job.Check(ctx, place, s, mapping)
+	if err != nil {
+		return rounds.Questions{}, err
+	}
+	work, _ := j.Work.(rounds.Questions)
+	return work, nil
+}
+
+// rounds returns how many rounds have been evaluated, counting round 0.
+func (c *comparison) rounds() int { return len(c.best[0]) }
+
+// advance evaluates each hospital's present model, keeps it if it is that hospital's best so far, and trains it for one more round.
+func (c *comparison) advance() {
+	for i, known := range c.states {
+		var best losses
+		if done := c.best[i]; done != nil {
+			best = done[len(done)-1]
+		}
+		if known != nil {
+			if present := c.evaluate(c.alone, known); present.overall() < best.overall() {
+				best = present
+			}
+			c.states[i] = c.train(known, c.tables[i])
+		}
+		c.best[i] = append(c.best[i], best)
+	}
+}
+
+func (c *comparison) evaluate(network analysis.Together, known analysis.Known) (all losses) {
+	for _, rows := range c.tables {
+		all = append(all, network.EvaluateHere(known, rows)[0])
+	}
+	return all
+}
+
+// train returns the state after one more round, or nil if the training has ended or diverged.
+func (c *comparison) train(known analysis.Known, rows *table.Table) analysis.Known {
+	if c.alone.TrainingRound(known) == 0 {
+		return nil
+	}
+	return reference.TakeSum(c.alone, known, rows)
+}
+
+// advanceJoint repeats the next round of the nodes' training in the clear, and evaluates its model.
+func (c *comparison) advanceJoint(joint curve.Report) {
+	round := len(c.joint)
+	for c.jointState != nil && c.question.Next(c.jointState) > 0 && c.question.TrainingRound(c.jointState) <= round {
+		trains := c.question.TrainingRound(c.jointState)
+		var present []int
+		for i, name := range c.names {
+			if trains == 0 || !slices.Contains(joint.Missing(trains), name) {
+				present = append(present, i+1)
+			}
+		}
+
+		c.jointState = reference.TakeSumOver(c.question, c.jointState, c.tables, present)
+		if voters := c.question.Voters(c.jointState); voters != nil { // the step waits for this vote
+			c.jointState = reference.TakeSumOver(c.question, c.jointState, c.tables, voters)
+		}
+		if trains > 0 {
+			break
+		}
+	}
+
+	var evaluated losses
+	if c.jointState != nil {
+		evaluated = c.evaluate(c.question, c.jointState)
+	}
+	c.joint = append(c.joint, evaluated)
+}
+
+// replayTolerance allows for the rounding of the nodes' sums.
+const replayTolerance = 1e-3
+
+// jointCurve returns the joint model's loss on the test patients of all hospitals. Where the nodes' figure lacks a hospital, it is taken
+// from the repeated training, provided that this agrees with the nodes on the patients that they did test. Otherwise the point has no loss.
+func (c *comparison) jointCurve(joint curve.Report) []curve.Point {
+	points := slices.Clone(joint.Points)
+	for i, p := range points {
+		// The nodes test a round's model in the next round's sum.
+		missing := joint.Missing(p.Round + 1)
+		if p.Round == joint.Round() {
+			missing = joint.Untested
+		}
+		reported, isTested := p.Metrics[lossMetric]
+		if !isTested || len(missing) == 0 {
+			continue
+		}
+
+		points[i].Metrics = nil
+		if p.Round >= len(c.joint) {
+			continue
+		}
+		replayed, _ := c.joint[p.Round].over(func(h int) bool { return !slices.Contains(missing, c.names[h]) })
+		if math.Abs(replayed-reported) <= replayTolerance*max(1, reported) {
+			whole := c.joint[p.Round].point(p.Round)
+			points[i].Metrics = whole.Metrics
+			points[i].Tested = whole.Tested
+		}
+	}
+	return points
+}
+
+// curves returns each hospital's own curve, on the test patients of all hospitals, at the points of the joint one.
+func (c *comparison) curves(joint curve.Report) (all []curve.Own) {
+	for i, name := range c.names {
+		own := curve.Own{Hospital: name}
+		for _, p := range joint.Points {
+			if p.Round >= c.rounds() {
+				break
+			}
+			// With another number, the nodes have tested on other patients, or not yet.
+			if alone := c.best[i][p.Round].point(p.Round); alone.Tested > 0 && alone.Tested == p.Tested {
+				own.Points = append(own.Points, alone)
+			}
+		}
+		if own.Points != nil {
+			all = append(all, own)
+		}
+	}
+	return all
+}

@@ -1,0 +1,212 @@
+package live
+
+import (
+	"cmp"
+	"context"
+	"io/fs"
+	"reflect"
+	"slices"
+	"time"
+
+	"consilium/model/curve"
+	"consilium/node/service"
+	"consilium/node/study"
+	"consilium/node/study/proposal"
+	"consilium/testnet/standing"
+)
+
+const (
+	pollInterval = 400 * time.Millisecond
+	pollTimeout  = 5 * time.Second        // for a node that is suspended while it is asked
+	trainingTime = 200 * time.Millisecond // that one poll may spend on the hospitals' own models
+	watchedFor   = time.Minute            // after a browser's last request; longer than a request waits for news
+)
+
+// overview is what one node says of the study that matters now.
+type overview struct {
+	study    *service.Listed // nil without studies
+	training *curve.Report   // its Own has each hospital alone; nil before the first round, and while nobody watches
+	result   *result         // nil until a node holds the results
+}
+
+// isClosed reports whether the study of that name is known to have ended.
+func (o overview) isClosed(name string) bool {
+	return o.study != nil && o.study.Name == name && o.study.State.Closed()
+}
+
+// poller asks the nodes for what their rounds do not report.
+type poller struct {
+	federation *standing.Federation
+	state      *state
+	isWatched  func() bool // whether a browser has the page open
+
+	compared   string      // the hash of the study that comparison belongs to
+	comparison *comparison // nil if that study has none
+	result     *result     // the latest that was fetched
+}
+
+func (p *poller) run(ctx context.Context) {
+	tick := time.NewTicker(pollInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+
+		// A node may die while it is asked. The next poll then asks another.
+		if o, err := p.poll(ctx); err == nil {
+			p.state.setOverview(o)
+		}
+	}
+}
+
+func (p *poller) poll(ctx context.Context) (o overview, err error) {
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	member := p.federation.Members()[p.state.bestInformed()]
+	node := member.Client()
+
+	all, err := node.List(ctx)
+	if err != nil || len(all) == 0 {
+		return o, err
+	}
+	o.study = new(slices.MaxFunc(all, byRelevance))
+	o.result = p.resultOf(ctx, member, o.study)
+	if !o.study.Trains || !p.isWatched() {
+		return o, nil
+	}
+
+	reports, err := node.Training(ctx, o.study.Hash, 0)
+	if err != nil || len(reports) == 0 {
+		return o, err
+	}
+	o.training = new(reports[0].Joint())
+	p.addComparison(ctx, node, o.study.Hash, o.training)
+	return o, nil
+}
+
+// resultOf returns the result of a study, which it fetches once, or nil if there is none yet.
+func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study *service.Listed) *result {
+	if p.result != nil && p.result.study == study.Hash {
+		return p.result
+	}
+	if study.State != proposal.Finished || study.Results == "" {
+		return nil
+	}
+
+	p.result, _ = fetchResult(ctx, member, study) // the next poll tries again
+	if p.result != nil {
+		for _, warning := range standing.WarningsOn(p.federation, study.Name) {
+			p.result.Text += "\n\nWarning: " + warning
+		}
+	}
+	return p.result
+}
+
+// byRelevance ranks a running study above an open one, and that above a closed one. Among equals the latest comes first.
+func byRelevance(a, b service.Listed) int {
+	rank := map[proposal.State]int{proposal.Asked: 1, proposal.Waiting: 2, proposal.Running: 3}
+	return cmp.Or(cmp.Compare(rank[a.State], rank[b.State]), a.Proposed.Compare(b.Proposed))
+}
+
+// addComparison adds each hospital's own curve as far as it has been computed, and scores the joint one on the same patients. It does
+// nothing if the study has no such comparison.
+func (p *poller) addComparison(ctx context.Context, node *service.Client, hash string, joint *curve.Report) {
+	if p.compared != hash {
+		files, err := node.Files(ctx, hash)
+		if err != nil {
+			return
+		}
+		// Without a comparison the page shows the joint curve only. The nodes' logs have the reason if a table is at fault.
+		p.comparison, _ = p.compare(ctx, files, joint.Question)
+		if ctx.Err() == nil {
+			p.compared = hash
+		}
+	}
+	if p.comparison == nil {
+		return
+	}
+
+	for began := time.Now(); p.comparison.rounds() <= joint.Round() && time.Since(began) < trainingTime; {
+		p.comparison.advance()
+		p.comparison.advanceJoint(*joint)
+	}
+	joint.Points = p.comparison.jointCurve(*joint)
+	joint.Own = p.comparison.curves(*joint)
+}
+
+func (p *poller) compare(ctx context.Context, files map[string][]byte, question int) (*comparison, error) {
+	s, err := study.Parse(files[proposal.StudyFile], func(name string) ([]byte, error) {
+		if text, found := files[name]; found {
+			return text, nil
+		}
+		return nil, fs.ErrNotExist
+	})
+	if err != nil {
+		return nil, err
+	}
+	members, err := p.federation.Roster()
+	if err != nil {
+		return nil, err
+	}
+
+	var homes []string
+	for _, m := range p.federation.Members() {
+		homes = append(homes, m.Home)
+	}
+	return newComparison(ctx, members, homes, s, question)
+}
+
+// bestInformed returns the index of the hospital to ask: one whose process answers, with the most connections, in the latest round.
+func (s *state) bestInformed() int {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	links := func(h *hospital) (n int) {
+		if !h.answers() {
+			return -1
+		}
+		for _, other := range s.hospitals {
+			if isLinked(h, other) {
+				n++
+			}
+		}
+		return n
+	}
+	best := slices.MaxFunc(s.hospitals, func(a, b *hospital) int {
+		return cmp.Or(cmp.Compare(links(a), links(b)), cmp.Compare(a.round, b.round))
+	})
+	return int(best.party) - 1
+}
+
+// setOverview stores the answer to a poll, and logs a pause and the end of a study.
+func (s *state) setOverview(o overview) {
+	s.mu.Lock()
+	unchanged := reflect.DeepEqual(o, s.overview)
+	s.mu.Unlock()
+	if unchanged {
+		return
+	}
+
+	s.update(func() {
+		before := s.overview.study
+		now := o.study
+		if o.result != nil && o.result != s.announced { // a study that is refused can end before any poll has seen it run
+			s.announce(now.Name, o.result)
+		}
+		s.overview = o
+		if before == nil || now == nil || before.Hash != now.Hash {
+			return
+		}
+
+		switch {
+		case now.State == proposal.Over && !before.State.Closed(), now.Unwritten && !before.Unwritten:
+			s.note(warning, "The study %s has ended. %s", now.Name, now.Now)
+		case now.Paused != nil && before.Paused == nil:
+			s.note(warning, "%s", now.Paused)
+		case now.Paused == nil && before.Paused != nil && !now.State.Closed():
+			s.note(good, "Enough hospitals are online again, and the study resumes.")
+		}
+	})
+}

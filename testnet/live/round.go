@@ -1,0 +1,117 @@
+package live
+
+import (
+	"fmt"
+	"slices"
+
+	"consilium/node/rounds"
+	"consilium/protocol"
+	"consilium/testnet/rig"
+)
+
+// maxPosts limits the posts that are kept of one hospital in one round. A round without a quorum can vote for ever.
+const maxPosts = 300
+
+// round is what the nodes have reported of one round of the protocol.
+type round struct {
+	number uint64
+	rig.RoundStart
+	title   string // as people count it; empty until a node has reported a phase
+	trains  int    // the round of training that it completes, or 0
+	posts   map[protocol.Party][]*post
+	agreed  protocol.Set        // the certified set; empty before there is one
+	holders protocol.Set        // the hospitals that have finished the round
+	report  *rounds.RoundReport // of the first of them
+	struck  protocol.Set        // the hospitals that dropped out while it ran
+}
+
+// post is a message of a hospital.
+type post struct {
+	rig.Post
+	id    int
+	from  protocol.Party
+	round *round
+}
+
+// stepMaskedUpdate is the step of phase Mask in which the wire format of package protocol carries the update.
+const stepMaskedUpdate = 3
+
+// isUpdate reports whether a post carries a hospital's hidden update, or a share of it.
+func (p *post) isUpdate() bool {
+	if p.round.Scheme == protocol.SchemeMasked {
+		return p.Slot.Phase == protocol.Mask && p.Slot.Step == stepMaskedUpdate
+	}
+	return p.Slot.Phase == protocol.Deal
+}
+
+// attachedSize returns the bytes of the ciphertexts or partial decryptions that were too large for the message, and that peers fetch
+// by the checksum in it. It is known only under scheme paillier.
+func (p *post) attachedSize() int {
+	content := map[protocol.Slot]int{{Phase: protocol.Deal}: p.round.DealSize, {Phase: protocol.Open}: p.round.OpeningSize}[p.Slot]
+	if content <= p.Size {
+		return 0
+	}
+	return content
+}
+
+// column returns the phase under which the page files a post.
+func (p *post) column() protocol.Phase {
+	switch phase := p.Slot.Phase; {
+	case phase == protocol.Mask && !p.isUpdate(): // votes on who masks, and the lists of masked updates
+		return protocol.Agree
+	case phase == protocol.Commit && p.round.Scheme != protocol.SchemePaillier: // it still trains, or abstains
+		return protocol.Describe
+	case phase == protocol.Check:
+		// Requests for missing shares are part of confirming what has arrived.
+		return protocol.Attest
+	default:
+		return phase
+	}
+}
+
+// method returns the round's scheme, or hybridPaillier.
+func (r *round) method() string {
+	if r.Hybrid {
+		return hybridPaillier
+	}
+	return r.Scheme
+}
+
+// postsIn returns a hospital's posts in one column, in the order in which it sent them.
+func (r *round) postsIn(from protocol.Party, column protocol.Phase) []*post {
+	return slices.DeleteFunc(slices.Clone(r.posts[from]), func(p *post) bool { return p.column() != column })
+}
+
+func (r *round) hasUpdateOf(p protocol.Party) bool {
+	return slices.ContainsFunc(r.posts[p], (*post).isUpdate)
+}
+
+// moment says how far a hospital has come in the round.
+func (r *round) moment(p protocol.Party) string {
+	switch {
+	case r.holders.Has(p):
+		return "after " + r.name()
+	case r.agreed.Has(p):
+		return "in " + r.name() + ", after its update was in the agreed set"
+	case r.hasUpdateOf(p):
+		return "in " + r.name() + ", after it had posted its update"
+	}
+	return "in " + r.name() + ", before it had posted its update"
+}
+
+// name returns the title for the middle of a sentence.
+func (r *round) name() string { return lowerFirst(r.title) }
+
+// setTitle names the round. People count rounds of training, of which trained have begun. The other sums prepare or evaluate one,
+// or answer questions.
+func (r *round) setTitle(trains, trained int) {
+	r.trains = trains
+	switch {
+	case trains > 0:
+		r.title = fmt.Sprintf("Round %d", trains)
+	case trained > 0:
+		r.title = fmt.Sprintf("The test after round %d", trained)
+	default:
+		r.title = fmt.Sprintf("Sum %d", r.number+1)
+	}
+}

@@ -1,0 +1,205 @@
+package live
+
+import (
+	"bytes"
+	"net/url"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/node/health"
+	"consilium/node/rounds"
+	"consilium/node/service"
+	"consilium/node/study/proposal"
+	"consilium/protocol"
+	"consilium/testnet/rig"
+	"consilium/testnet/standing"
+)
+
+// script feeds a state with the reports of four nodes.
+type script struct {
+	*state
+	told []string
+}
+
+func newScript(names ...string) *script {
+	s := &script{}
+	s.state = newState(names, true, func(sentence string) { s.told = append(s.told, sentence) })
+	for _, h := range s.hospitals {
+		s.observe(standing.Event{Hospital: h.key, State: standing.Running})
+		s.observe(standing.Event{Hospital: h.key, Message: &rig.Message{Connected: new(s.everybody().Minus(protocol.NewSet(h.party)))}})
+	}
+	s.setOverview(overview{study: &service.Listed{Name: "heart", State: proposal.Running, Trains: true}})
+	return s
+}
+
+func (s *script) report(o rig.Observation, from ...protocol.Party) {
+	for _, p := range from {
+		s.observe(standing.Event{Hospital: s.hospitals[p-1].key, Message: &rig.Message{Study: &rig.Study{Name: "heart"}, Observed: &o}})
+	}
+}
+
+// begin starts a round of the protocol, which is two ahead of the training's.
+func (s *script) begin(round uint64, at ...protocol.Party) {
+	s.report(rig.Observation{Round: round, Began: &rig.RoundStart{Scheme: protocol.SchemePaillier, Updates: 3, Openings: 3}}, at...)
+	s.report(rig.Observation{Round: round, Entered: &rig.PhaseEntry{Trains: int(round) - 2}}, at...)
+}
+
+func (s *script) post(round uint64, phase protocol.Phase, from ...protocol.Party) {
+	p := &rig.Post{Slot: protocol.Slot{Phase: phase}, Topic: "/topic/of/heart", Size: 2345, Head: []byte{0xde, 0xad, 0xbe, 0xef, 1}}
+	s.report(rig.Observation{Round: round, Posted: p}, from...)
+}
+
+func (s *script) finish(round uint64, included []protocol.Party, at ...protocol.Party) {
+	s.report(rig.Observation{Round: round, Finished: &rounds.RoundReport{Included: included}}, at...)
+}
+
+func (s *script) setState(party protocol.Party, states ...string) {
+	for _, state := range states {
+		s.observe(standing.Event{Hospital: s.hospitals[party-1].key, State: state})
+	}
+}
+
+func (s *script) render(t *testing.T, query string) string {
+	t.Helper()
+	values, err := url.ParseQuery(query)
+	require.NoError(t, err)
+	v, err := s.view(selectionOf(values), controls{pace: standing.Normal})
+	require.NoError(t, err)
+	var html bytes.Buffer
+	require.NoError(t, pageTemplate.Execute(&html, v))
+	return html.String()
+}
+
+func expectAll(t *testing.T, html string, texts ...string) {
+	t.Helper()
+	for _, text := range texts {
+		if !strings.Contains(html, text) {
+			t.Errorf("the page lacks %q", text)
+		}
+	}
+}
+
+var all, three = []protocol.Party{1, 2, 3, 4}, []protocol.Party{1, 2, 3}
+
+func TestLogTellsADropoutBeforeItsUpdateFromOneAfter(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.begin(3, all...)
+	s.post(3, protocol.Deal, all...)
+	s.report(rig.Observation{Round: 3, Entered: &rig.PhaseEntry{Phase: protocol.Open, Certified: s.everybody()}}, 4)
+	s.setState(4, "kill", standing.Stopped)
+	s.finish(3, all, three...)
+	for round := uint64(4); round <= 5; round++ {
+		s.begin(round, three...)
+		s.finish(round, three, three...)
+	}
+
+	s.begin(6, three...)
+	s.setState(3, "pause")
+	s.setOverview(overview{study: &service.Listed{Name: "heart", State: proposal.Running, Paused: &health.Pause{Online: 2, Hospitals: 4, Needed: 3}}})
+	expectAll(t, s.render(t, ""), `<h1 class="warning">Paused: 2 of 4 hospitals are online, and 3 are needed.</h1>`)
+
+	s.setState(3, standing.Running)
+	s.setState(4, standing.Running)
+	s.begin(3, 4) // it resumes the round in which it died
+	s.post(3, protocol.Open, 4)
+	s.setOverview(overview{study: &service.Listed{Name: "heart", State: proposal.Running}})
+	s.finish(6, all, all...)
+
+	want := []string{
+		"All 4 hospitals are connected to each other.",
+		"The study heart runs, with the scheme paillier.",
+		"West was killed in round 1, after its update was in the agreed set.",
+		"Round 1 finished with the update of West, which had arrived in time.",
+		"Round 2 finished without West.",
+		"East was suspended in round 4, before it had posted its update.",
+		"Paused: 2 of 4 hospitals are online, and 3 are needed.",
+		"East is healed.",
+		"West has restarted from its disk.",
+		"Enough hospitals are online again, and the study resumes.",
+		"West is back in the sum of round 4.",
+	}
+	if !slices.Equal(s.told, want) {
+		t.Errorf("the log is:\n%s", strings.Join(s.told, "\n"))
+	}
+	expectAll(t, s.render(t, "round=3"), "West, decryption share: not posted", "<b>all 4 hospitals</b>")
+	expectAll(t, s.render(t, "round=4"), "<b>North, South and East</b>")
+}
+
+func TestAnUpdateSurvivesAlsoIfTheOthersFinishBeforeTheFault(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.begin(3, all...)
+	s.finish(3, all, three...)
+	s.setState(4, "kill")
+	expectAll(t, s.render(t, ""), "West has dropped out, and its update still counts.")
+	s.setState(1, "kill")
+
+	want := []string{
+		"West was killed in round 1, after its update was in the agreed set.",
+		"Round 1 finished with the update of West, which had arrived in time.",
+		"North was killed after round 1.",
+	}
+	if !slices.Equal(s.told[2:], want) {
+		t.Errorf("the log is:\n%s", strings.Join(s.told, "\n"))
+	}
+}
+
+func TestPageDrawsOnlyWhatIsReported(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	expectAll(t, s.render(t, ""), "6 libp2p connections", "No round yet", "Test key: it protects nothing")
+
+	// A suspended node reports nothing more, so a connection ends when its other side says so.
+	s.observe(standing.Event{Hospital: "north", Message: &rig.Message{Connected: new(protocol.NewSet(2, 3))}})
+	s.begin(3, all...)
+	s.post(3, protocol.Deal, 2, 3)
+	expectAll(t, s.render(t, "post=1"), "5 libp2p connections", "<b>not yet</b>", "<b>2 posted</b> 3 needed", "<b>0 opened</b> 3 needed",
+		"North, ciphertext: not posted", "South, ciphertext: 1 post, 2.3 kB",
+		"<b>South</b> to everybody, 2,345 bytes", "/topic/of/heart", "deadbeef 01")
+
+	expectAll(t, s.render(t, "hospital=nobody&round=77&post=x"), "Round 1", "Faults of West")
+}
+
+func TestNamesStayText(t *testing.T) {
+	const name = `<img src=x onerror="alert(1)">`
+	s := newScript("north", "south", name)
+	s.setOverview(overview{study: &service.Listed{Name: name, Title: name, State: proposal.Over, Now: name}})
+	s.begin(3, three...)
+	s.post(3, protocol.Deal, three...)
+	s.setState(3, "kill")
+
+	if html := s.render(t, "hospital="+url.QueryEscape(name)); strings.Contains(html, "<img") || strings.Contains(html, `="alert(`) {
+		t.Error(html)
+	}
+}
+
+func TestMemoryIsBounded(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	for round := range uint64(3 * maxRounds) {
+		s.begin(round+3, all...)
+		s.finish(round+3, [][]protocol.Party{all, three}[round%2], 1)
+	}
+	for range 2 * maxPosts {
+		s.post(s.latest().number, protocol.Agree, 1)
+	}
+	if len(s.rounds) != maxRounds || len(s.log) != maxEntries || len(s.latest().posts[1]) != maxPosts {
+		t.Errorf("%d rounds, %d entries, %d posts", len(s.rounds), len(s.log), len(s.latest().posts[1]))
+	}
+}
+
+func TestAHybridRoundShowsWhatIsPosted(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.begin(3, 1)
+	s.post(3, protocol.Deal, 1)
+	if html := s.render(t, ""); strings.Contains(html, "ring-LWE") || strings.Contains(html, "peers fetch") {
+		t.Error("a plain round with a small update is shown as hybrid, or as large")
+	}
+
+	start := rig.RoundStart{Scheme: protocol.SchemePaillier, Updates: 3, Openings: 3, Hybrid: true, DealSize: 500_000, OpeningSize: 2000}
+	s.report(rig.Observation{Round: 4, Began: &start}, 1)
+	s.report(rig.Observation{Round: 4, Entered: &rig.PhaseEntry{Trains: 2}}, 1)
+	s.post(4, protocol.Deal, 1)
+	s.post(4, protocol.Open, 1)
+	expectAll(t, s.render(t, "hospital=north"), "Threshold Paillier, hybrid", "under a fresh ring-LWE key", "the sum of the keys",
+		"ciphertexts: 1 post, 502 kB", "2,345 bytes, and 500 kB that peers fetch", "decryption share: 1 post, 2.3 kB")
+}

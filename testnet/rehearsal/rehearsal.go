@@ -1,0 +1,85 @@
+// Package rehearsal has the settings of a run on one machine that are no keys of a study, such as the length of the Paillier key.
+// They travel beside the study from the commands to package testnet, whose own options are frozen. Among them is the
+// [Forecast] of what real nodes would do.
+package rehearsal
+
+import (
+	"consilium/model/nnetcall"
+	"consilium/model/table"
+	"consilium/node/study"
+	"consilium/testnet/cohort"
+)
+
+// Demo has the settings of `demo`.
+type Demo struct {
+	Mode      string // empty: all nodes run in this process
+	StudyFile string // from which the study was read; its questions are then asked under the disclosure rules
+
+	KeyBits  int  // of the Paillier key; 0: the default
+	FreshKey bool // deal a key instead of using the published one
+
+	// Tables, unless it is nil, has the hospitals' tables, which the caller has already read.
+	Tables *cohort.Cohort
+
+	// Forecast, unless it is nil, says what real nodes would make of the networks. Otherwise the rules are tried on the demo's own tables.
+	Forecast *Forecast
+
+	// EndsWithModel is for a single network. The report's text then ends with its figures, beside those of each hospital alone, and
+	// with what the sums reveal. It leaves the call to the command's first lines.
+	EndsWithModel bool
+	// Reseeded is the command that trains that network from other initial weights, or "" if it has only one optimum.
+	Reseeded string
+	// IsBrief leaves out the names of the tables and their drafted dictionary.
+	IsBrief bool
+
+	// Levels, Ordered and Numeric amend a drafted dictionary, as [cohort.Cohort.SetLevels] and [cohort.Cohort.SetCoding] describe.
+	Levels, Ordered, Numeric []string
+
+	LocalFrozen bool   // the nodes get only the hashes of a program's frozen tensors
+	OwnDir      string // gets each hospital's own tensors and the files that its program wrote; empty: they are discarded
+
+	// WarnOfLength, if set, is called once after the first rounds of a training that will take over two minutes.
+	WarnOfLength func(Length)
+
+	// Progress, if set, gets remarks on the tables.
+	Progress func(format string, args ...any)
+
+	// Trained, if set, gets a program's result as soon as the training has ended. The program's trials follow, and can take minutes.
+	Trained func(Result, error)
+}
+
+// Progressf calls Progress if it is set.
+func (d Demo) Progressf(format string, args ...any) {
+	if d.Progress != nil {
+		d.Progress(format, args...)
+	}
+}
+
+// Result is the outcome of a demo.
+type Result struct {
+	Report     any               // a *testnet.DemoReport, *testnet.AskReport or *testnet.TrainReport, by the kind of study
+	Dictionary *table.Dictionary // of the hospitals' tables; nil if they have none
+}
+
+// Testnet has the settings of `testnet up` that testnet.Playground lacks.
+type Testnet struct {
+	Dropouts *int    // that the federation tolerates; nil: as many as the scheme allows
+	Seed     *uint64 // of a split or of invented patients; nil: DefaultSeed
+
+	// GeneratedName identifies the flags that describe the study, if any do. The same flags can give other files, as when a
+	// program draws its initial weights.
+	GeneratedName string
+	Equivalent    [][]byte // the study files that other releases write for these flags
+
+	Warnings map[string][]string // to repeat beside the result of a study, by its name
+
+	// Watched names a study that starts at the pace "normal", so that a person has time to inject a fault.
+	Watched string
+
+	// Keys and Network amend the example that a testnet of invented patients proposes: its study, and the options of its nnet.
+	Keys    study.Study
+	Network []nnetcall.Option
+}
+
+// DefaultSeed is the default of --seed. All commands share it, so that they make the same hospitals of a table.
+const DefaultSeed = 1

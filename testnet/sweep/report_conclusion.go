@@ -1,0 +1,169 @@
+package sweep
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/node/trainer/programcheck"
+)
+
+// conclusion returns the paragraphs with which a report begins: what each variant shows, and what limits that. It states figures and
+// no cause, since a few seeds can differ by chance. The report must have a run.
+func (r *Report) conclusion() (paragraphs []string) {
+	metric := ""
+	if metrics := r.metrics(); len(metrics) > 0 {
+		metric = metrics[0]
+	}
+
+	if slices.ContainsFunc(r.runs, func(run *Run) bool { return slices.Contains(run.Setting.Warnings, programcheck.SameExamples) }) {
+		paragraphs = append(paragraphs, programcheck.SameExamples)
+	}
+
+	for _, choice := range r.choices() {
+		paragraph := strings.Join(r.of(choice).findings(metric), " ")
+		if r.compares() {
+			paragraph = words.Capital(choice.String()) + ": " + paragraph
+		}
+		paragraphs = append(paragraphs, paragraph)
+	}
+
+	if caveats := r.caveats(); caveats != nil {
+		paragraphs = append(paragraphs, strings.Join(caveats, " "))
+	}
+	return paragraphs
+}
+
+// findings compares the lowest and the highest rate at which a run has finished, and counts the runs that its figures leave out.
+// The report must have a single variant. The metric is empty if the sweep scores no model.
+func (r *Report) findings(metric string) []string {
+	var usable []group
+	var omissions []string
+	for _, away := range slices.Sorted(slices.Values(r.sweptRates())) {
+		g := r.at(away)
+		if len(g.sample(seconds)) > 0 {
+			usable = append(usable, g)
+		}
+		omissions = append(omissions, g.omissions(metric)...)
+	}
+
+	switch len(usable) {
+	case 0:
+		return []string{"No run finished."}
+	case 1:
+		return append([]string{usable[0].describe(metric)}, omissions...)
+	}
+	return append(compareRates(usable[0], usable[len(usable)-1], metric), omissions...)
+}
+
+// describe returns a sentence with the figures of a group in which some run has finished.
+func (g group) describe(metric string) string {
+	figures := "the median duration is " + words.Duration(g.medianSeconds())
+	if scores := g.sample(overall(metric)); len(scores) > 0 {
+		figures = fmt.Sprintf("the mean %s is %s, and %s", metric, formatScore(scores.mean()), figures)
+	}
+
+	if g.hasOnlyGivenAbsences() {
+		return fmt.Sprintf("With the given absences, %s.", figures)
+	}
+	return fmt.Sprintf("At an absence rate of %s, %s.", percent(g.away), figures)
+}
+
+// compareRates returns the sentences on how the figures change between two groups, in each of which some run has finished.
+func compareRates(low, high group, metric string) []string {
+	before := low.sample(overall(metric))
+	after := high.sample(overall(metric))
+	scored := len(before) > 0 && len(after) > 0
+
+	changes := "the median duration " + describeChange(low.medianSeconds(), high.medianSeconds(), words.Duration)
+	if scored {
+		changes = fmt.Sprintf("the mean %s %s, and %s", metric, describeChange(before.mean(), after.mean(), formatScore), changes)
+	}
+	sentences := []string{fmt.Sprintf("Between absence rates of %s and %s, %s.", percent(low.away), percent(high.away), changes)}
+
+	changed := scored && formatScore(before.mean()) != formatScore(after.mean())
+	if changed && math.Abs(after.mean()-before.mean()) < max(before.sd(), after.sd()) {
+		sentences = append(sentences, fmt.Sprintf("The change in %s is smaller than the variation between seeds.", metric))
+	}
+	if low.hasOnlyGivenAbsences() {
+		sentences = append(sentences, "The runs at 0 % have absences too.")
+	}
+	return sentences
+}
+
+// describeChange returns a predicate such as "rises from 1 to 2". Figures that format writes alike count as equal.
+func describeChange(from, to float64, format func(float64) string) string {
+	switch {
+	case format(from) == format(to):
+		return fmt.Sprintf("is %s at both", format(from))
+	case from < to:
+		return fmt.Sprintf("rises from %s to %s", format(from), format(to))
+	}
+	return fmt.Sprintf("falls from %s to %s", format(from), format(to))
+}
+
+// omissions returns the sentences on a group's runs that lack a duration or the metric. These tend to be the worst runs, so the
+// figures of the others would mislead on their own.
+func (g group) omissions(metric string) (sentences []string) {
+	where := "At " + percent(g.away)
+	if g.hasOnlyGivenAbsences() {
+		where = "With the given absences alone"
+	}
+
+	finished := len(g.sample(seconds))
+	switch {
+	case finished == 0:
+		return []string{fmt.Sprintf("%s, no run finished.", where)}
+	case finished < len(g.runs):
+		sentences = append(sentences, fmt.Sprintf("%s, only %d of %d runs finished, and the figures leave out the rest.", where, finished, len(g.runs)))
+	}
+
+	if unscored := finished - len(g.sample(overall(metric))); metric != "" && unscored > 0 {
+		sentences = append(sentences, fmt.Sprintf("%s, the %s is missing for %s.", where, metric, words.Count(unscored, "finished run")))
+	}
+	return sentences
+}
+
+// caveats returns the sentences that qualify the findings of all variants.
+func (r *Report) caveats() (sentences []string) {
+	if r.Done < r.Planned {
+		sentences = append(sentences, fmt.Sprintf("These are %d of %d runs: other shards have the rest.", r.Done, r.Planned))
+	}
+	if len(r.runs) == len(r.groups()) {
+		sentences = append(sentences, "Each result comes from a single run, and another seed may change it.")
+	}
+	hasOtherScheme := func(run *Run) bool { return run.choice.Scheme != r.runs[0].choice.Scheme }
+	if len(r.metrics()) > 0 && slices.ContainsFunc(r.runs, hasOtherScheme) {
+		sentences = append(sentences, "All schemes add exactly, but their timing can change which hospitals are in a sum.")
+	}
+
+	trained := group{runs: r.runs}.sample(func(run *Run) float64 { return float64(run.trainingRounds()) })
+	if len(trained) > 0 && slices.Min(trained) < slices.Max(trained) {
+		sentences = append(sentences, fmt.Sprintf("The trainings stopped after %.0f to %.0f rounds, so a short duration may mean an early stop.",
+			slices.Min(trained), slices.Max(trained)))
+	}
+
+	warned := 0
+	for _, run := range r.runs {
+		if slices.ContainsFunc(run.Cautions, isWarning) {
+			warned++
+		}
+	}
+	if warned > 0 {
+		sentences = append(sentences, fmt.Sprintf("There is a warning below for %d of %s.", warned, words.Count(len(r.runs), "run")))
+	}
+	return sentences
+}
+
+// hasOnlyGivenAbsences reports whether hospitals are away although the swept rate is 0: by a fault, a pattern, a trace or a rate of
+// their own.
+func (g group) hasOnlyGivenAbsences() bool {
+	return g.away == 0 && slices.ContainsFunc(g.runs, func(run *Run) bool { return !run.hasNoAbsence() })
+}
+
+func (g group) medianSeconds() float64 { return g.sample(seconds).quantile(0.5) }
+
+// formatScore writes one value of a metric with the digits that the table gives its mean.
+func formatScore(value float64) string { return formatMetric(sample{value}) }
