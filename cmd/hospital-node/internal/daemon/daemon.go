@@ -15,6 +15,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/ipc"
+	"consilium/node/migrate"
 	"consilium/node/page"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -124,7 +125,12 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 	}
 
 	var h *node.Hospital
-	if err := retryWhileInUse(ctx, func() (err error) { h, err = node.Open(d.Home, options); return err }); err != nil {
+	if err := retryWhileInUse(ctx, func() (err error) {
+		if err = migrate.Home(d.Home, d.Logger); err == nil {
+			h, err = node.Open(d.Home, options)
+		}
+		return err
+	}); err != nil {
 		return nil, false, err
 	}
 	defer func() { err = errors.Join(err, h.Close()) }()

@@ -17,7 +17,9 @@ import (
 	"consilium/node/backup"
 	"consilium/node/identity"
 	"consilium/node/invitation/wishes"
+	"consilium/node/migrate"
 	"consilium/node/roster"
+	"consilium/node/store"
 	"consilium/node/study/studyfiles"
 	"consilium/node/study/withdrawal"
 	"consilium/node/tables/snapshot"
@@ -198,6 +200,11 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 	}
 	if err != nil {
 		return nil, cli.BadInput(fmt.Errorf("%s: %w", f.file, err))
+	}
+
+	// A node that has waited for this home may have taken the lock, and then migrates it.
+	if err := migrate.Home(f.home, a.Logger()); err != nil && !errors.Is(err, store.ErrInUse) {
+		return nil, err
 	}
 
 	a.Printf("%s is back, as of %s: %s.\n", r.Of.Hospital, r.Of.Time.Local().Format("2 January 2006, 15:04"), words.Count(r.Files, "file"))

@@ -22,6 +22,7 @@ import (
 	"consilium/node/budget"
 	"consilium/node/health"
 	"consilium/node/job"
+	"consilium/node/migrate"
 	"consilium/node/record"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -109,6 +110,10 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 		}
 	}
 
+	// The table is read before the home is opened.
+	if err := migrate.Home(f.home, a.Logger()); err != nil {
+		return nil, err
+	}
 	j, options, err := f.prepare(ctx, a)
 	if err != nil {
 		return nil, err
