@@ -40,7 +40,7 @@ plan_steps() {
   model/table/*postgres*) steps=postgres ;;
   node/page/* | tools/browser/*) steps=browser ;;
   tools/release.sh | tools/package/* | tools/container/*) steps=release ;;
-  testnet/released/* | */released.go | */deprecated.go) steps=released ;;
+  testnet/promises/* | node/migrate/* | */stored*.go) steps=promises ;;
   testnet/cases/*) steps=cases ;;
   examples/*.toml) steps=demo ;;
   esac
@@ -62,7 +62,7 @@ plan_page() {
 # plan_package FILE: a file belongs to the nearest package above it, which may embed it or read it in a test.
 plan_package() {
   local folder=$1
-  [[ $1 != tools/* && $1 != testnet/released/* ]] || return 0 # these have modules of their own
+  [[ $1 != tools/* && $1 != testnet/promises/programs/* ]] || return 0 # these have modules of their own
   [[ $1 != *.go ]] || echo "test ./internal/test/archtest ."
   while [[ $folder == */* ]]; do
     folder=${folder%/*}

@@ -2,9 +2,6 @@
 // from each other but sums. Each computes a vector from its own rows, and the next state from the sum of all vectors. Nothing
 // here knows the network or the cryptography.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should run studies through
-// the hospital-node command or its Python and R clients.
-//
 // # Where to start
 //
 //   - Package table reads a hospital's CSV file or workbook against the data dictionary that all hospitals share.

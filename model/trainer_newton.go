@@ -47,11 +47,6 @@ type Regression interface {
 type Newton struct {
 	Model  Regression
 	Rounds int // most training rounds
-
-	// Deprecated: ignored. The trainer derives this bound from its plan.
-	MaxRows float64
-	// Deprecated: ignored. The trainer derives this bound from its codec.
-	SumError float64
 }
 
 var _ Trainer = Newton{}

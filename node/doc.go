@@ -1,9 +1,6 @@
 // Package node is one hospital's libp2p node: its home directory, its identity, the signed roster of its federation, its
 // connections and its pubsub router. Only members of the roster can connect.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
-//
 // Start with [Open], and hand the [Hospital] to a package that computes. A program that only sums vectors by secure aggregation starts
 // with package secagg instead, which opens the home itself.
 //

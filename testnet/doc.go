@@ -1,9 +1,6 @@
 // Package testnet runs the hospitals of a federation on one machine, as real nodes with their own keys, stores and connections. It
 // injects faults at a given round and phase, and compares the results with the same computation in the clear.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use `hospital-node
-// testnet` with --json.
-//
 // Start with [Demo] to train a task, [Ask] for statistical questions, [Train] for a user's training program, or [Run] for a
 // manifest. [Found] makes a federation that keeps running, and [Simulation] runs the protocol's state machine without nodes.
 //

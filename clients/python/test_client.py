@@ -149,9 +149,9 @@ class Client(unittest.TestCase):
             assert {"fit", "run", "patients", "load"} <= set(dir(consilium)) and "numpy" not in sys.modules
             sys.modules["torch"] = None  # as at a machine without it
             help(consilium)
-            import consilium.ranks, consilium.torchrun
-            from consilium.cohort import patients
-            assert consilium.ranks is consilium.torchrun and patients is consilium.patients"""
+            import consilium.torchrun
+            from consilium._data.patients import patients
+            assert patients is consilium.patients"""
         environment = {**os.environ, "PYTHONPATH": os.path.dirname(__file__) or ".", "CONSILIUM_PROGRAM": ""}
         done = subprocess.run([sys.executable, "-c", code], input="", capture_output=True, text=True, env=environment)
         self.assertEqual(done.stderr, "")

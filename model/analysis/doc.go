@@ -2,9 +2,6 @@
 // intervals, neural networks. Questions are written as calls in R. [Kinds] lists them, and says which figures equal those of R on
 // the pooled rows and which are approximate. Package result documents the fields of an [Answer].
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should run studies through
-// the hospital-node command or its Python and R clients.
-//
 // [Ask] reads a question, which is answered in rounds of secure aggregation:
 //
 //	question, err := analysis.Ask("glm(readmitted ~ age + sex, binomial)", context)

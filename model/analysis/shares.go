@@ -54,9 +54,6 @@ type Equations struct {
 	Figures []float64
 	// Combinations are the linear combinations of the weights whose variances are revealed.
 	Combinations [][]float64
-
-	// Deprecated: always false, since every step has its own Factor.
-	Kept bool
 }
 
 // Solution is what a step reveals: H⁻¹g for the summed gradient g and the summed Hessian H times Scale.

@@ -23,9 +23,6 @@ type Changes struct {
 	All     int  // new, changed or gone
 	Columns bool // the table has other columns
 	Another bool // it is another table: most patients of the smaller one are not in the other
-
-	// Deprecated: always 0, since a snapshot takes in every patient.
-	Waiting int
 }
 
 // Few reports whether a caller with answers over both tables could work out values of the patients who differ.

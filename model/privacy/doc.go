@@ -1,9 +1,6 @@
 // Package privacy implements differential privacy for securely aggregated sums: discrete Gaussian noise of a fixed standard
 // deviation, clipping of each patient's contribution, and the accounting of the privacy loss.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should run studies through
-// the hospital-node command or its Python and R clients.
-//
 // Neighbouring tables differ by one added or removed patient. A sum with L2 sensitivity B, to which m independent noise terms of
 // standard deviation S are added, satisfies ρ-zero-concentrated differential privacy (zCDP) with ρ = B²/(2mS²) (Bun, Steinke 2016;
 // for the discrete Gaussian, Canonne, Kamath, Steinke 2020). The ρ of several sums add up. [Epsilon] converts the total to (ε, δ),

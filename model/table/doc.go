@@ -1,8 +1,5 @@
 // Package table reads a hospital's export, a delimited text or an Excel workbook, as the variables of a study's dictionary.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should run studies through
-// the hospital-node command or its Python and R clients.
-//
 // Start with [Open]. [ReadDictionary] reads dictionary.toml, which is the same at every hospital, and [ReadMapping] reads table.toml,
 // a hospital's own. Open reads the table that both describe. Its [Report] accounts for every row of the file, and lists by line what
 // was guessed, left out or does not fit. It shows a cell's text only if 5 patients share it. [Describe] drafts both files.

@@ -104,7 +104,7 @@ func TestAllCasesAreRead(t *testing.T) {
 		for _, name := range []string{"a.csv", "b.csv", "c.csv"} {
 			tables = append(tables, &Mapping{File: name, Folder: dir})
 		}
-		d, mappings, _, err := DescribeAll(t.Context(), tables)
+		d, mappings, _, err := draftTogether(t.Context(), tables)
 		if err != nil {
 			t.Errorf("%s: %v", dir, err)
 			continue

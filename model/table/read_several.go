@@ -59,19 +59,3 @@ func (d *drafter) add(s *sheet, m *Mapping) {
 	d.sheets = append(d.sheets, s)
 	d.mappings = append(d.mappings, own)
 }
-
-// DescribeAll drafts one dictionary for several tables from their common variables, and a mapping for each table.
-//
-// Deprecated: [Together] reads them, too.
-func DescribeAll(ctx context.Context, tables []*Mapping) (*Dictionary, []*Mapping, []LeftOut, error) {
-	draft := &drafter{unattended: true}
-	for _, m := range tables {
-		s, err := m.sheet(ctx, nil)
-		if err != nil {
-			return nil, nil, nil, err
-		}
-		draft.add(s, m)
-	}
-	_, _, err := draft.draft()
-	return draft.dictionary, draft.mappings, draft.left, err
-}

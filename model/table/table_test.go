@@ -1,6 +1,7 @@
 package table
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"os"
@@ -201,8 +202,22 @@ adults = "age >= 18 and type != 'Typ 1'"
 	}
 }
 
-// TestDescribeAll drafts the common columns of all tables. Their ranges cover the values of each.
-func TestDescribeAll(t *testing.T) {
+// draftTogether drafts one dictionary for several tables, and returns it with the mapping of each.
+func draftTogether(ctx context.Context, tables []*Mapping) (*Dictionary, []*Mapping, []LeftOut, error) {
+	draft := &drafter{unattended: true}
+	for _, m := range tables {
+		s, err := m.sheet(ctx, nil)
+		if err != nil {
+			return nil, nil, nil, err
+		}
+		draft.add(s, m)
+	}
+	_, _, err := draft.draft()
+	return draft.dictionary, draft.mappings, draft.left, err
+}
+
+// TestOneDraftOfSeveralTables drafts the common columns of all tables. Their ranges cover the values of each.
+func TestOneDraftOfSeveralTables(t *testing.T) {
 	dir := t.TempDir()
 	var tables []*Mapping
 	for _, text := range []string{
@@ -215,7 +230,7 @@ func TestDescribeAll(t *testing.T) {
 		}
 		tables = append(tables, m)
 	}
-	d, mappings, gone, err := DescribeAll(t.Context(), tables)
+	d, mappings, gone, err := draftTogether(t.Context(), tables)
 	if err != nil {
 		t.Fatal(err)
 	}

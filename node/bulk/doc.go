@@ -2,9 +2,6 @@
 // is named by the Merkle root of its chunks (protocol.Ref), and comes from any hospital that has it. Each chunk is verified on its
 // own and never requested again, even after a broken connection or a restart.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
-//
 // Content above 200 KiB is a part, with chunks of 64 KiB; smaller content travels inside its message and stays in the round's log.
 // A part is written to disk once and served from there, and one that is larger than its scheme allows is refused.
 //

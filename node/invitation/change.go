@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"consilium/internal/base/words"
 	"consilium/node/roster"
 	"consilium/node/roster/addrbook"
 	"consilium/protocol"
@@ -332,8 +331,3 @@ func (s *State) knows(key []byte) bool {
 	return bytes.Equal(key, s.id.Public()) ||
 		slices.ContainsFunc(s.Invited, func(i *Invited) bool { return i.Card != nil && bytes.Equal(keyOf(*i.Card), key) })
 }
-
-// List writes names as people read them: a, b and c.
-//
-// Deprecated: use words.And. List stays for programs that call it.
-func List(names []string) string { return words.And(names) }

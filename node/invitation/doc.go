@@ -2,9 +2,6 @@
 // compare in a call, the messages between hospitals, and the state of all this in a home. It uses no network; package joining
 // carries the messages.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
-//
 // A hospital invites others ([State.Invite]), and each answers with its card. The inviter then proposes a roster, called an offer
 // until it is in force. The operators compare its [Code] and confirm it, their nodes sign it ([State.Settle]), and a roster with
 // enough signatures is adopted ([State.Adopt]).

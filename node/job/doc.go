@@ -1,9 +1,6 @@
 // Package job binds one study to one hospital: it selects the patients, checks whether the study can run here, runs it, and writes
 // its results. Showing, approving, rehearsing and running a study all make the same [Job], so that they agree.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
-//
 // Start with [New] and [Job.Run].
 //
 // # Files

@@ -7,7 +7,4 @@
 //   - desk.go: what both use, the exchange of one message in each direction.
 //   - addresses.go: how a new member learns that others have moved.
 //   - keymaker.go, attempt.go: when the members generate a key, and one attempt to do so.
-//
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
 package joining

@@ -2,9 +2,6 @@
 // the audit record. It works without scripts and by keyboard, and a decision needs a signed-in person. Its texts are the same as on
 // the command line.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
-//
 // Start with routes.go. Each route is a method of [Server] that fills a view struct from the service, and renders it with the
 // template of the same name in views/. server.go checks the host and origin of every request, and people.go keeps the links,
 // passphrases and sessions. These files are one tab or page each: now, studies, study, decide, results, hospitals, record and

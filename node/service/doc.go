@@ -2,9 +2,6 @@
 // studies one at a time, and serves the local API that the command line and the page use. There is no coordinator. Each node
 // derives its next action from the signed notices (package proposal), and logs what leaves the hospital in its audit record.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
-//
 // Start with [Service.Run] (service.go), an event loop that owns all state of the studies. Other goroutines reach that state only by
 // queueing a function for the loop. A [Client] calls the service from another process.
 //

@@ -1,9 +1,6 @@
 // Package store is the crash-safe storage from which a study resumes. Acknowledged writes survive a crash, and a round's secrets
 // cannot be read after the round. The package uses no network.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
-//
 // Start with [OpenLog], the write-ahead log of one round, and [OpenParts], which stores large content under its Merkle root.
 //
 // # Files

@@ -2,9 +2,6 @@
 // questions, task or program, the aggregation scheme and the deadlines. Its hash is in every round description. The package uses no
 // network and reads no patient's data.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. New programs should use
-// [consilium/node/secagg] for secure sums, and the hospital-node command with --json to operate a node.
-//
 // Start with [Study], whose fields are the keys of the file (study.go), and with [Parse].
 //
 // # The path of a key

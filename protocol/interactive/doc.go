@@ -3,9 +3,6 @@
 // a coroutine and presents it as a deterministic state machine, with messages in and effects out, and without a network or clock.
 // Every delay, crash and attack can therefore be replayed from a seed (protocoltest/interactivetest).
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. Use it only to run
-// [consilium/protocol/keygen].
-//
 // The caller must provide private, authenticated FIFO channels between each pair of parties. [Channel.Broadcast] detects
 // equivocation.
 package interactive

@@ -2,9 +2,6 @@
 // virtual time, injects delays, losses, partitions, crashes after any log record and Byzantine behaviour, and checks the protocol's
 // invariants. Equal seeds give equal runs, bit for bit.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. To simulate faults, use `hospital-node
-// sim`.
-//
 // [Run] runs one simulation and [Batch] many. [Matrix] enumerates every fault in every phase, [Draw] generates a random [Schedule],
 // and [Schedule.Shrink] minimises one that fails. [Fault] is the grammar of faults that the command line shares.
 //

@@ -2,9 +2,6 @@
 // sharing, [Masked] updates under pairwise masks, and threshold [Paillier] encryption. In a hybrid round, Paillier encrypts only the
 // key under which an update is encrypted.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. Use it to choose the scheme of a round
-// of [consilium/protocol]; [consilium/node/secagg] does that for you.
-//
 // [New] returns the scheme of a round's description, and [Choose] picks the faster of the first two. A new scheme needs a file
 // here, a case in New and in [Phases], and a name beside protocol.SchemeShamir.
 package scheme

@@ -2,9 +2,6 @@
 // and regressions built on it. Every party calls [New] on its interactive.Channel, and then the same methods of the [Engine] in the
 // same order.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. To compute on secret shares, run a
-// study with scheme = "spdz".
-//
 // Values are Shamir-shared with threshold t among n ≥ 2t+1 parties, in the field of package sharing/wide. Addition is local. So is
 // multiplication, but it yields a sharing of degree 2t (a [Product]) that needs a degree reduction: the parties open m = xy + r for
 // a shared random mask r and set [xy] = m − [r]. Taking (m≫f) − [r≫f] instead truncates f fractional bits in the same step. A dot

@@ -1,9 +1,6 @@
 // Package transfer implements oblivious transfer (OT) between two parties, and the oblivious multiplication that package
 // protocol/spdz/dishonest builds on it. It only computes messages; the caller delivers them.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. To compute on secret shares, run a
-// study with scheme = "spdz".
-//
 // In a random OT the sender, called the offerer here, obtains two keys, and the receiver, called the chooser, obtains the one that
 // it selects. The sender does not learn the choice, and the receiver learns nothing about the other key. Either party may be
 // malicious.

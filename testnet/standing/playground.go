@@ -33,11 +33,6 @@ type Playground struct {
 	Scheme    string // of that study; empty: shamir. With paillier, here or in Study, the federation gets the published test key
 	Hybrid    bool   // that study has this key
 
-	// Drafted says that the dictionary of Study was drafted from Tables.
-	//
-	// Deprecated: it has no effect, since a node finds the column from which a variable was drafted.
-	Drafted bool
-
 	Interpreter string // that runs the study's program; empty: the one with which it was checked
 
 	Tell func(sentence string) // if set, is told how a table was split, and gets the warnings about a proposal

@@ -5,7 +5,10 @@ import numpy as np
 import torch
 from torch import nn
 
-from consilium import adapter, adapter_checks, flower, model_tensors, nvflare
+from consilium import flower, nvflare
+from consilium._adapters import adapter
+from consilium._checks import client_metrics as adapter_checks
+from consilium._model import state as model_tensors
 from test_fit import run
 
 

@@ -9,7 +9,7 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium
-from consilium import fit_dpsgd
+from consilium._fit import dpsgd as fit_dpsgd
 from test_fit import run
 
 RANDOM = np.random.RandomState(1)

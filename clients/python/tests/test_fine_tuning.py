@@ -8,7 +8,7 @@ from torch.multiprocessing.reductions import StorageWeakRef
 from torch.nn import functional
 
 import consilium
-from consilium import model_frozen
+from consilium._node import frozen as model_frozen
 from test_fit import TABLE, X, Y, gradient, line, run
 from test_habits import DATA, faults, squared_error
 

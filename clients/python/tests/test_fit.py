@@ -13,7 +13,10 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium, mock_gpu
-from consilium import corrections, data_patients, fit_groupnorm, flower, model_loss
+from consilium import flower
+from consilium._data import patients as data_patients
+from consilium._model import groupnorm as fit_groupnorm, loss_modules as model_loss
+from consilium._node import corrections
 from consilium._node import channel, launch
 from consilium._node.notes import noted
 

@@ -5,7 +5,7 @@ import numpy as np
 from PIL import Image
 from torch import nn
 
-from consilium import data_images, deprecated
+from consilium._data import images as data_images, images_unoriented
 
 SHOWN = np.arange(0, 240, 20, dtype="u1").reshape(3, 4)
 
@@ -36,7 +36,7 @@ class Reading(unittest.TestCase):
             exif[274] = 3
             Image.fromarray(SHOWN[::-1, ::-1]).save(self.path(name), exif=exif)
             self.expect(name, SHOWN[None] / 255)
-        self.expect("a.png", SHOWN[None, ::-1, ::-1] / 255, reader=deprecated.Reader)
+        self.expect("a.png", SHOWN[None, ::-1, ::-1] / 255, reader=images_unoriented.Reader)
 
     def test_sixteen_bits(self):
         for name in ("a.png", "a.tif"):

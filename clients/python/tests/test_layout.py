@@ -1,5 +1,5 @@
 """The library's layers, its earlier names, and the kinds of its findings."""
-import ast, dataclasses, graphlib, importlib, io, os, pathlib, pickle, shutil, subprocess, sys, tempfile, unittest
+import ast, dataclasses, graphlib, io, os, pathlib, pickle, shutil, subprocess, sys, tempfile, unittest
 from unittest import mock
 
 import torch
@@ -48,17 +48,12 @@ class Layers(unittest.TestCase):
 
 
 class EarlierNames(unittest.TestCase):
-    def test_every_name_of_0_15_can_be_imported(self):
-        for module, *names in map(str.split, pathlib.Path(__file__).with_name("names_of_0_15.txt").read_text().splitlines()):
-            found = importlib.import_module("consilium." + module)
-            self.assertEqual([name for name in names if not hasattr(found, name)], [], module)
-
     def test_files_of_an_older_node_do_not_win(self):
         with tempfile.TemporaryDirectory() as folder:
             shutil.copytree(LIBRARY, f"{folder}/consilium")
-            pathlib.Path(folder, "consilium/corrections.py").write_text("raise SystemExit('stale')")
-            done = python("from consilium import corrections; print(corrections.__name__)", folder)
-        self.assertEqual((done.stdout, done.stderr), ("consilium._node.corrections\n", ""))
+            pathlib.Path(folder, "consilium/norms.py").write_text("raise SystemExit('stale')")
+            done = python("from consilium import norms; print(norms.__name__)", folder)
+        self.assertEqual((done.stdout, done.stderr), ("consilium._model.groupnorm\n", ""))
 
     def test_a_pickled_scaler_names_no_private_module(self):
         pickled = pickle.dumps(consilium.StandardScaler())

@@ -9,7 +9,7 @@ from torch.optim import lr_scheduler
 from torch.utils import data
 
 import consilium
-from consilium import data_split
+from consilium._data import split as data_split
 from test_fit import TABLE, X, Y, gradient, line, run
 
 DATA = data.TensorDataset(X, Y)

@@ -8,7 +8,7 @@ from torch.nn import functional
 from torch.utils.data import TensorDataset
 
 import consilium
-from consilium import corrections
+from consilium._node import corrections
 from test_fit import MARKER, TABLE, X, Y, gradient, line, run
 
 VISITS = np.arange(60) % 7

@@ -18,9 +18,6 @@ import (
 	"consilium/internal/test/require"
 )
 
-// releaseKits holds programs that were written against releases, and stay as they are.
-const releaseKits = "testnet/released"
-
 // rounds are the two that take a hospital through a study.
 var rounds = []string{"consilium/node/rounds", "consilium/node/mpc"}
 
@@ -186,7 +183,7 @@ func shippedImports(t *testing.T, root string) map[string][]string {
 		}
 		rel = filepath.ToSlash(rel)
 		if d.IsDir() {
-			if strings.HasPrefix(d.Name(), ".") && rel != "." || d.Name() == "testdata" || rel == "tools" || rel == releaseKits {
+			if strings.HasPrefix(d.Name(), ".") && rel != "." || d.Name() == "testdata" || rel == "tools" {
 				return filepath.SkipDir
 			}
 			return nil

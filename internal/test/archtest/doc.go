@@ -1,2 +1,2 @@
-// Package archtest checks the direction of imports that docs/design/architecture.md describes, and the list of exported names.
+// Package archtest checks the direction of imports that docs/design/architecture.md describes.
 package archtest

@@ -9,8 +9,7 @@ import (
 	"consilium/internal/test/module"
 )
 
-// layers lists the subjects from the top down. A subject is the folder X together with internal/X. It may import itself and any lower
-// layer.
+// layers lists the subjects from the top down. A subject may import itself and any lower layer.
 var layers = [][]string{
 	{"cmd", "examples"},
 	{"testnet"},
@@ -25,10 +24,6 @@ var testHelpers = []string{"internal/test", "node/nodetest", "node/trainer/train
 
 // subjectOf returns the subject of the package in dir.
 func subjectOf(dir string) string {
-	if dir == "protocol/cdn" { // the released path of testnet/poster/cdn, which holds nothing but aliases
-		return "testnet"
-	}
-
 	subject, _, _ := strings.Cut(strings.TrimPrefix(dir, "internal/"), "/")
 	return subject
 }
@@ -56,26 +51,6 @@ func TestImportsPointDown(t *testing.T) {
 			if target, ours := strings.CutPrefix(imported, "consilium/"); ours && !mayImport(dir, target) {
 				t.Errorf("%s imports %s, which is not below it in %v", file, imported, layers)
 			}
-		}
-	}
-}
-
-func TestAPrivatePartHasTheLayerOfItsSubject(t *testing.T) {
-	for _, c := range []struct {
-		dir, target string
-		want        bool
-	}{
-		{"node/job", "node/health", true},
-		{"node/study/noticelog", "node/record", true},
-		{"node/job", "model/optimiser", true},
-		{"model/plain", "node/health", false},
-		{"internal/base/words", "model/na", false},
-		{"paillier", "model/sketch", false},
-		{"protocol/scheme", "protocol/cdn", false},
-		{"node/job", "internal/test/require", false},
-	} {
-		if got := mayImport(c.dir, c.target); got != c.want {
-			t.Errorf("mayImport(%q, %q) = %t, want %t", c.dir, c.target, got, c.want)
 		}
 	}
 }

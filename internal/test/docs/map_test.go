@@ -11,12 +11,11 @@ import (
 )
 
 var (
-	quoted    = regexp.MustCompile("`([^`]+)`")
-	station   = regexp.MustCompile("(?m)^\\| `([a-z_/-]+\\.go)` \\| ([^|]+) \\|")
-	codeName  = regexp.MustCompile(`^(?:\w+\.)?(\w*[A-Z]\w*)$`) // exported, or of several words
-	declared  = regexp.MustCompile(`(?m)^(?:func (?:\([^)]*\) )?|type |var |const |\t)(\w+)`)
-	inFile    = regexp.MustCompile("`(\\w+)` (?:in |\\()`([a-z_/-]+/[a-z_]+\\.go)`")
-	codeOfOld = filepath.Join(root, "testnet", "released") // programs of users
+	quoted   = regexp.MustCompile("`([^`]+)`")
+	station  = regexp.MustCompile("(?m)^\\| `([a-z_/-]+\\.go)` \\| ([^|]+) \\|")
+	codeName = regexp.MustCompile(`^(?:\w+\.)?(\w*[A-Z]\w*)$`) // exported, or of several words
+	declared = regexp.MustCompile(`(?m)^(?:func (?:\([^)]*\) )?|type |var |const |\t)(\w+)`)
+	inFile   = regexp.MustCompile("`(\\w+)` (?:in |\\()`([a-z_/-]+/[a-z_]+\\.go)`")
 )
 
 // TestTheMapLeadsToCode: the architecture and the files of a home name what is declared. Where a row begins with a file, it goes on with
@@ -29,8 +28,6 @@ func TestTheMapLeadsToCode(t *testing.T) {
 		switch {
 		case err != nil:
 			return err
-		case path == codeOfOld:
-			return filepath.SkipDir
 		case strings.HasSuffix(path, ".go"):
 			for _, m := range declared.FindAllStringSubmatch(read(t, path), -1) {
 				names[m[1]] = true

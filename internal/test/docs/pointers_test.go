@@ -48,7 +48,7 @@ func TestSourcesPointToPagesAndHeadingsThatExist(t *testing.T) {
 	}
 }
 
-// sources returns the text of the project's programs and settings by path, without tests and the kits of earlier releases.
+// sources returns the text of the project's programs and settings by path, without tests.
 func sources(t *testing.T) map[string]string {
 	t.Helper()
 	texts := map[string]string{}
@@ -56,7 +56,7 @@ func sources(t *testing.T) map[string]string {
 		switch {
 		case err != nil:
 			return err
-		case path == codeOfOld || entry.Name() == "node_modules" || entry.Name() == ".git" && entry.IsDir():
+		case entry.Name() == "node_modules" || entry.Name() == ".git" && entry.IsDir():
 			return filepath.SkipDir
 		case entry.Type().IsRegular() && sourceFile.MatchString(entry.Name()) && !strings.HasSuffix(path, "_test.go"):
 			texts[path] = read(t, path)

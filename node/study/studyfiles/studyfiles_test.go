@@ -16,7 +16,7 @@ import (
 
 // TestNoEndingLeavesSecrets, in package service, does the same for the files that this release writes.
 func TestEveryFileOfTheReleasesHasOneClass(t *testing.T) {
-	archives, err := filepath.Glob("../../../testnet/released/*/homes.tar.*")
+	archives, err := filepath.Glob("../../../testnet/promises/data/*/stored.tar.xz")
 	if len(archives) == 0 {
 		t.Fatalf("the releases' homes are missing: %v", err)
 	}

@@ -6,7 +6,7 @@ import torch
 from torch import optim
 from torch.optim import lr_scheduler
 
-from consilium import fit_loop_optimiser, fit_loop_schedule
+from consilium._fit import loop_optimiser as fit_loop_optimiser, loop_schedule as fit_loop_schedule
 
 EPOCHS, STEPS_PER_EPOCH = 8, 3
 OPTIMISERS: dict[str, Any] = {

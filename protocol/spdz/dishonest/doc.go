@@ -2,9 +2,6 @@
 // their shares. Trainings and regressions run on it as on Shamir shares, and also between two parties. It is secure with abort: a
 // deviation is detected before a result is revealed, but any party can make the computation fail.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. To compute on secret shares, run a
-// study with scheme = "spdz".
-//
 // A value x is shared additively in the field of package sharing/wide, together with its MAC Δ·x. The global key Δ is itself shared
 // additively (Damgård, Pastro, Smart, Zakarias, "Multiparty computation from somewhat homomorphic encryption", Crypto 2012; with
 // the MACs of "Practical covertly secure MPC for dishonest majority", ESORICS 2013). There is no dealer: the preprocessing

@@ -2,7 +2,4 @@
 // standardised with pooled means and standard deviations, obtained by secure aggregation as in every scheme. The hospitals then
 // share the rows themselves and train on the shares. Depending on the study, the result is the weights or only each hospital's own
 // predictions.
-//
-// This package is a part of hospital-node. Its exported names are stable and are not extended. To compute on secret shares, run a
-// study with scheme = "spdz".
 package learning

@@ -2,9 +2,6 @@
 // revealed one after another. A regression can instead reveal only its coefficients (solve.go) or only its final result
 // (closed.go).
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. To compute on secret shares, run a
-// study with scheme = "spdz".
-//
 // In the first case every hospital shares the gradient and the Hessian of its own loss in each Newton step. The step is solved on
 // shares (see spdz.Normal), and only the new weights are revealed.
 package questions

@@ -2,9 +2,6 @@
 // computation from threshold homomorphic encryption"). It trains a small network whose weights no party sees. It is ordinary code
 // over an interactive.Channel, with one engine for each party.
 //
-// This package is a part of hospital-node. Its exported names are stable and are not extended. To repeat the poster's experiments, use
-// `hospital-node reproduce`.
-//
 // All parties hold the same ciphertexts. Sums and public factors are local. For a product, one factor opens behind masks, one of
 // each party, so that the parties hold it as a sum of shares. Each party raises the encryption of the other factor to its share,
 // rerandomises the result and posts it. The product of these posts is the product of the factors.

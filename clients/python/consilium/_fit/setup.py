@@ -6,7 +6,7 @@ from typing import Any, Optional
 import numpy as np
 import torch
 
-from .._data import deprecated, images
+from .._data import images, images_unoriented
 from .._data.batches import Examples
 from .._data.patients import divide, patients_of, patients_of_rows
 from .._data.table import Rows, Table
@@ -121,7 +121,7 @@ class Setup:
 
     def _examples_of_table(self, table: Table) -> tuple[Examples, Examples]:
         # The cache is divided between the two readers, for training and test, and among the worker processes.
-        reader = functools.partial(deprecated.Reader if self._is_old_model else images.Reader, self.model,
+        reader = functools.partial(images_unoriented.Reader if self._is_old_model else images.Reader, self.model,
                                    cache_bytes=images.CACHE_BYTES // 2 // max(self.arguments.workers, 1))
         self.test_reader = reader(self.arguments.test_transform or self.arguments.transform)
 

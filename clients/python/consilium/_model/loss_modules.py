@@ -58,9 +58,3 @@ def parameters(model: torch.nn.Module, modules: Iterable[torch.nn.Module]) -> di
         seen.update(map(id, new.values()))
         number += bool(new)
     return found
-
-
-def digest_class_weights(modules: Iterable[torch.nn.Module]) -> str:
-    """A digest of weight and pos_weight in PyTorch's losses. Deprecated: _checks/fitted.py covers any loss."""
-    losses = [part for module in modules for part in module.modules() if isinstance(part, torch.nn.modules.loss._Loss)]
-    return hashlib.sha256(repr([value.tolist() for loss in losses for value in loss.buffers(recurse=False)]).encode()).hexdigest()

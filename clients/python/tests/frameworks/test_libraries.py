@@ -8,7 +8,7 @@ import numpy as np
 import lightning, peft, torch, transformers
 
 import consilium
-from consilium import fit_device
+from consilium._fit import devices as fit_device
 from test_corrections import Quantised, study
 from test_fit import X, Y, gradient, line
 from test_habits import DATA, squared_error

@@ -43,7 +43,6 @@ type Equations struct {
 	Last         bool
 	Figures      []float64 // see [goodnessOfFit]
 	Combinations [][]float64
-	Kept         bool // always false
 }
 
 // Solution is the output of a step of a [StepwiseFit]. Only the last step has more than Step.
