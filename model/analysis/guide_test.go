@@ -48,9 +48,9 @@ func TestTheGuideEndsWithAWin(t *testing.T) {
 		known := Together{}.With(Known{}, 0, learn(t, q, slices.Delete(slices.Clone(tables), 2, 3)))
 		for i, rows := range tables {
 			together, _ := Together{q}.Right(known, rows)
-			own, _ := Together{q}.RightAlone(t.Context(), rows)
+			own, _ := Together{q}.ScoreAlone(t.Context(), rows)
 			joint[i] += together
-			alone[i] += own
+			alone[i] += own.Metrics["accuracy"]
 		}
 	}
 

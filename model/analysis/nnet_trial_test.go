@@ -27,7 +27,8 @@ func TestRight(t *testing.T) {
 	if joint := known["tested"][1]; !(math.Abs(shares-joint) <= 1e-9) {
 		t.Errorf("%v of %v are right at home, %v in the sum", shares, patients, joint)
 	}
-	alone, ok := all.RightAlone(t.Context(), tables[0])
+	scored, ok := all.ScoreAlone(t.Context(), tables[0])
+	alone := scored.Metrics["accuracy"]
 	copies := []*table.Table{tables[0], tables[0], tables[0], tables[0]} // nothing is learned from them that one does not say
 	own, same := all.Right(Together{}.With(Known{}, 0, learn(t, q, copies)), tables[0])
 	if !ok || !same || alone != own {

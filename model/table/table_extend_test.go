@@ -7,6 +7,15 @@ import (
 	"testing"
 )
 
+// extend adds a column with a value for each patient's row.
+func extend(data []byte, m *Mapping, name string, values []float64) ([]byte, error) {
+	s, err := newSheet(data, m)
+	if err != nil {
+		return nil, err
+	}
+	return newLayout(data, s, m, notARow, func(visited int) int { return visited }).Extend(NewColumn{Name: name, Values: values})
+}
+
 func TestExtend(t *testing.T) {
 	nan := math.NaN()
 	for _, c := range []struct {
@@ -19,18 +28,18 @@ func TestExtend(t *testing.T) {
 		{"Gr\xf6\xdfe;prediction\n180;1.5\n", "\ufeffGröße;prediction;prediction_2\n180;1.5;1234570\n", []float64{1234567}},
 		{"\ufeffage\tsex\n61\n", "\ufeffage\tsex\tprediction\n61\t\t0.00001\n", []float64{1e-5}},
 	} {
-		got, err := Extend([]byte(c.text), &Mapping{}, "prediction", c.values)
+		got, err := extend([]byte(c.text), &Mapping{}, "prediction", c.values)
 		if err != nil || string(got) != c.want {
 			t.Errorf("%q: %q, %v, want %q", c.text, got, err, c.want)
 		}
 	}
-	if got, err := Extend([]byte("61,m\n"), &Mapping{
+	if got, err := extend([]byte("61,m\n"), &Mapping{
 		Columns: []string{"age", "sex"},
 		Decimal: ",",
 	}, "p", []float64{0.5}); err != nil || string(got) != "age,sex,p\n61,m,\"0,5\"\n" {
 		t.Errorf("without names: %q, %v", got, err)
 	}
-	_, err := Extend([]byte("age\n61\n"), &Mapping{}, "p", nil)
+	_, err := extend([]byte("age\n61\n"), &Mapping{}, "p", nil)
 	if want := "0 values for 1 row"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}
@@ -57,7 +66,7 @@ func FuzzExtend(f *testing.F) {
 		if err != nil {
 			return
 		}
-		extended, err := Extend([]byte(text), &Mapping{}, "p", slices.Repeat([]float64{7}, rows))
+		extended, err := extend([]byte(text), &Mapping{}, "p", slices.Repeat([]float64{7}, rows))
 		if err != nil {
 			t.Fatalf("%q: %v", text, err)
 		}

@@ -16,6 +16,8 @@ import (
 	"consilium/node/record"
 )
 
+var another = Bill{Study: "another", Charge: privacy.Charge{Rho: 0.1}}
+
 func study(i int) Cost {
 	return Cost{Study: "readmission", Hash: fmt.Sprint(i), Rho: privacy.Rho(1, Delta)}
 }
@@ -24,10 +26,10 @@ func study(i int) Cost {
 func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 	home := t.TempDir()
 	for i := range 40 {
-		require.NoError(t, Pay(home, study(i)))
+		require.NoError(t, study(i).bill().Pay(home))
 	}
 	spent := (*SpentError)(nil)
-	if err := Pay(home, study(40)); !errors.As(err, &spent) {
+	if err := study(40).bill().Pay(home); !errors.As(err, &spent) {
 		t.Fatalf("the 41st study: %v", err)
 	}
 	if rho, err := Spent(home); err != nil || !(math.Abs(rho-40*study(0).Rho) <= 1e-12) {
@@ -40,7 +42,7 @@ func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 	for _, cut := range [][]byte{bytes.Join(lines[1:], nil), append(bytes.Join(lines[:20], nil), bytes.Join(lines[21:], nil)...),
 		bytes.Replace(data, []byte("0.03"), []byte("0.00"), 1)} {
 		require.NoError(t, os.WriteFile(file, cut, 0o600))
-		if err := Pay(home, study(41)); err == nil || errors.As(err, &spent) ||
+		if err := study(41).bill().Pay(home); err == nil || errors.As(err, &spent) ||
 			!strings.Contains(err.Error(), "restore record.jsonl from a backup") {
 			t.Errorf("with a changed record: %v", err)
 		}
@@ -51,21 +53,21 @@ func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 func TestTheLastLineIsMissed(t *testing.T) {
 	home := t.TempDir()
 	for i := range 2 {
-		require.NoError(t, Pay(home, study(i)))
+		require.NoError(t, study(i).bill().Pay(home))
 		dir := filepath.Join(home, "studies", fmt.Sprint(i))
 		require.NoError(t, os.MkdirAll(dir, 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), fmt.Append(nil, i, " table"), 0o600))
 	}
-	require.NoError(t, Afford(home, "another", 0.1))
+	require.NoError(t, another.Afford(home))
 	file := filepath.Join(home, record.File)
 	data, err := os.ReadFile(file)
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(file, data[:bytes.IndexByte(data, '\n')+1], 0o600))
-	if err := Afford(home, "another", 0.1); err == nil || !strings.Contains(err.Error(), "a line is missing") {
+	if err := another.Afford(home); err == nil || !strings.Contains(err.Error(), "a line is missing") {
 		t.Errorf("without the last line: %v", err)
 	}
 	require.NoError(t, os.Remove(file))
-	if err := Afford(home, "another", 0.1); err == nil || !strings.Contains(err.Error(), "a line is missing") {
+	if err := another.Afford(home); err == nil || !strings.Contains(err.Error(), "a line is missing") {
 		t.Errorf("without a record: %v", err)
 	}
 }
@@ -73,7 +75,7 @@ func TestTheLastLineIsMissed(t *testing.T) {
 func TestTheRiskAfterAStudyIncludesTheEarlierOnes(t *testing.T) {
 	home := t.TempDir()
 	for i := range 9 {
-		require.NoError(t, Pay(home, study(i)))
+		require.NoError(t, study(i).bill().Pay(home))
 	}
 
 	// Ten studies have ρ = 0.306, and Φ(√(2ρ)/2) = 0.65. One alone gives 0.55.

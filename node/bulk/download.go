@@ -10,7 +10,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/store"
-	"consilium/node/streams"
 	"consilium/protocol"
 )
 
@@ -237,11 +236,12 @@ func (d *download) fetchFrom(ctx context.Context, party protocol.Party) error {
 // talk runs f on a new stream to a hospital, and resets the stream when f returns or ctx ends.
 func (d *download) talk(ctx context.Context, party protocol.Party, f func(network.Stream, protocol.Party) error) error {
 	// TCP restarts its slow start after each pause, and only a large part saves more processor time than that costs.
+	open := d.hospital.NewStream
 	if d.isLarge() {
-		ctx = streams.ForBulk(ctx)
+		open = d.hospital.NewBulkStream
 	}
 
-	s, err := d.hospital.NewStream(ctx, party, partProtocol)
+	s, err := open(ctx, party, partProtocol)
 	if err != nil {
 		return err
 	}

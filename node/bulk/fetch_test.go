@@ -138,8 +138,9 @@ func TestFetchSomeChunks(t *testing.T) {
 	content, ref := has(t, 40, all[0])
 	mustRead := func(x *Exchange, want protocol.Want) {
 		t.Helper()
-		source, err := x.FetchChunks(ctx, want)
+		source, err := x.ReceiveChunks(ctx, want)
 		require.NoError(t, err)
+		require.NoError(t, x.parts.Sync())
 		for i := int(want.First); i < int(want.First+want.Count); i++ {
 			if chunk, err := source.Chunk(i); err != nil || !bytes.Equal(chunk, content[i]) {
 				t.Fatalf("chunk %d: %v", i, err)

@@ -77,8 +77,7 @@ func TestValidationKnowsTheTrainingPatients(t *testing.T) {
 
 	counts, err := f.heldOut(1, training)
 	require.NoError(t, err)
-	spec, _, err := StoredStudy(f.Homes[1], validation)
-	require.NoError(t, err)
+	spec, _ := f.stored(1, validation)
 	j, err := job.New(t.Context(), f.services[1].place(), spec, "")
 	require.NoError(t, err)
 	if counts["yes"] != j.Patients.Rows || counts["no"] == 0 {

@@ -12,18 +12,30 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/job"
+	"consilium/node/roster"
+	"consilium/node/study"
+	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 )
+
+// stored finds a study in a hospital's home, with the roster under which it was proposed.
+func (f *federation) stored(i int, name string) (*study.Study, *roster.Roster) {
+	f.t.Helper()
+	c, err := catalogue.Read(f.Homes[i])
+	require.NoError(f.t, err)
+	e, err := c.Find(name, catalogue.Current)
+	require.NoError(f.t, err)
+	return e.Study.Spec, e.Roster
+}
 
 // heldOut counts the rows of a hospital's snapshot by their column held_out.
 func (f *federation) heldOut(i int, name string) (map[string]int, error) {
 	f.t.Helper()
-	roster, err := f.Hospital(i).Roster.Encode()
+	encoded, err := f.Hospital(i).Roster.Encode()
 	require.NoError(f.t, err)
-	require.NoError(f.t, os.WriteFile(filepath.Join(f.Homes[i], node.RosterFile), roster, 0o600))
+	require.NoError(f.t, os.WriteFile(filepath.Join(f.Homes[i], node.RosterFile), encoded, 0o600))
 
-	spec, members, err := StoredStudy(f.Homes[i], name)
-	require.NoError(f.t, err)
+	spec, members := f.stored(i, name)
 	place, err := job.PlaceOf(f.Homes[i], members)
 	require.NoError(f.t, err)
 	text, _, err := place.HeldOut(f.t.Context(), spec)

@@ -42,7 +42,8 @@ func TestARehearsalAndANodeTrainAHospitalAloneAlike(t *testing.T) {
 	baseline := analysis.Together{q}.Baseline()
 
 	for i, rows := range c.Tables {
-		want, _ := analysis.Together{q}.RightAlone(t.Context(), rows)
+		scored, _ := analysis.Together{q}.ScoreAlone(t.Context(), rows)
+		want := scored.Metrics["accuracy"]
 		if got, ok := baseline.Right(Train(t.Context(), baseline, rows), rows); !ok || got != want {
 			t.Errorf("hospital %d alone has the accuracy %v in a rehearsal, and %v at its node", i+1, got, want)
 		}
