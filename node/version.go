@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -13,7 +14,7 @@ import (
 )
 
 // Version is the version of the program. CHANGELOG.md says what is in it.
-const Version = "0.17.0"
+const Version = "0.18.0"
 
 const agentPrefix = "hospital-node/" // followed by the version
 
@@ -25,6 +26,16 @@ func ReadableVersion(text string) string {
 		return "unknown"
 	}
 	return text
+}
+
+// CompareVersions orders versions by their numbers, so that 0.10.0 follows 0.9.0. Texts that are no versions come first.
+func CompareVersions(a, b string) int {
+	numbers := func(version string) []int {
+		var major, minor, patch int
+		_, _ = fmt.Sscanf(version, "%d.%d.%d", &major, &minor, &patch)
+		return []int{major, minor, patch}
+	}
+	return cmp.Or(slices.Compare(numbers(a), numbers(b)), cmp.Compare(a, b))
 }
 
 // VersionOf returns the version in a connected hospital's user agent, or "" until identify has delivered that.

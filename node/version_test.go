@@ -1,6 +1,7 @@
 package node
 
 import (
+	"slices"
 	"testing"
 
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
@@ -42,5 +43,12 @@ func TestOtherVersions(t *testing.T) {
 		if got := ReadableVersion(said); got != want {
 			t.Errorf("%q: %q, want %v", said, got, want)
 		}
+	}
+}
+
+func TestVersionsAreOrderedByTheirNumbers(t *testing.T) {
+	got := slices.SortedFunc(slices.Values([]string{"0.10.0", "1.0.0", "0.9.0", "unknown"}), CompareVersions)
+	if want := []string{"unknown", "0.9.0", "0.10.0", "1.0.0"}; !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

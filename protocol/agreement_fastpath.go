@@ -45,12 +45,9 @@ func (a *attestations) allowsFastPath() bool {
 	return d.Thresholds.Liars == 0 && !d.commitsFirst() && a.slicing == nil && (d.Packing <= 1 || !d.Thresholds.SafeQuorum)
 }
 
-// fastPathChoice returns the full set if the first attestations of all hospitals agree on it, or the set of a unanimous pledge.
+// fastPathChoice returns the full set if the first attestations of all hospitals agree on it.
 func (b *byzantineAgreement) fastPathChoice() (choice, bool) {
 	a := b.attests
-	if c, ok := a.unanimousPledge(); ok {
-		return c, true
-	}
 	if !a.allowsFastPath() || a.senders != b.r.all {
 		return choice{}, false
 	}
@@ -82,10 +79,6 @@ func (b *byzantineAgreement) actedOnAnother(id Hash) bool {
 // hospital must vote for nothing else: every other hospital has attested the same or is convicted, or none of the rest has attested
 // yet.
 func (a *attestations) possiblyDecided() (list []partyHash, locked bool) {
-	if p := a.lockingPledge(); p != nil {
-		return p.held, true
-	}
-
 	r := a.r
 	own := a.first[r.cfg.Self]
 	if !a.allowsFastPath() || len(own) == 0 || len(own[0].held) < r.t.Parties {
@@ -109,4 +102,25 @@ func (a *attestations) toExclude() Set {
 		return Set{}
 	}
 	return a.r.convicted
+}
+
+// decline sends an empty attestation if this hospital has voted without attesting. It will then not contribute to the fast path, and those
+// who have done so are locked until they learn that.
+func (a *attestations) decline() error {
+	if a.own() != nil || !a.voted() || !a.locksOthersInVain() {
+		return nil
+	}
+
+	slot := a.slot
+	slot.View = 1
+	a.began = a.r.tick
+	return a.r.broadcast(slot, attestPayload{}.encode())
+}
+
+// locksOthersInVain reports whether some hospital has attested the deals of all, although the round is due to be given up because it needs
+// a hospital that has lost its log.
+func (a *attestations) locksOthersInVain() bool {
+	listsAll := func(own []firstAttestation) bool { return len(own) > 0 && len(own[0].held) == a.r.t.Parties }
+	_, due := a.r.needsSitter()
+	return due && a.allowsFastPath() && slices.ContainsFunc(a.first, listsAll)
 }

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"slices"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -157,6 +158,44 @@ func TestAnOldAbstentionCannotEndTheStudy(t *testing.T) {
 		w.among(AllOf(4), 60, nil)
 		if o := w.rounds[1].Outcome(); o == nil || len(o.Idle) > 0 {
 			t.Errorf("round %d has the outcome %+v, want one that blames nobody", round, o)
+		}
+	}
+}
+
+// A bare quorum votes, and one of them falls silent after its prevote. The outsider lacks its shares, so the round needs its return.
+func TestVotersAwaitAHolder(t *testing.T) {
+	w := newWorld(t, 4)
+	w.train()
+	afterPrevote := func(_ Party, m Message) bool {
+		return m.From == 3 && m.Slot.key() > Slot{Phase: Agree, Step: stepPrevote}.key()
+	}
+	w.among(AllOf(3), 20, afterPrevote)
+	w.among(AllOf(4), 100, func(to Party, m Message) bool { return to == 3 || afterPrevote(to, m) }) // its earlier messages are relayed
+	if r := w.rounds[1]; r.Outcome() != nil || r.Certified() != AllOf(3) {
+		t.Errorf("hospital 1 has the outcome %+v and the set %v, want it to wait with {1 2 3}", r.Outcome(), r.Certified())
+	}
+}
+
+// The round needs every deal, and the last dealer dies with half of its boxes. Those who hold its deal are locked until the others attest.
+func TestRoundEndsWhenTooFewHoldAnIndispensableDeal(t *testing.T) {
+	for _, c := range []struct{ parties, members int }{{4, 4}, {6, 5}} {
+		d := testDescription(c.parties)
+		d.Smallest = uint32(c.members)
+		d.Deadlines.Stall = 30
+		w := newWorldOf(t, d)
+		w.train()
+
+		dropout := Party(c.members)
+		w.among(AllOf(c.members), 5, func(to Party, m Message) bool {
+			return m.From == dropout && (m.For() > dropout/2 || m.Slot.Phase >= Attest || m.Slot.View > 0)
+		})
+		w.sent = slices.DeleteFunc(w.sent, func(m Message) bool { return m.From == dropout })
+		w.among(AllOf(c.members-1), 200, nil)
+
+		for _, r := range w.rounds[1:dropout] {
+			if o := r.Outcome(); o == nil || o.Unopened == "" {
+				t.Errorf("%+v: hospital %d has the outcome %+v in %+v, want an end without a set", c, r.cfg.Self, o, r.Status())
+			}
 		}
 	}
 }

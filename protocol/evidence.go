@@ -92,9 +92,6 @@ func (b *byzantineAgreement) objectsTo(c choice) bool {
 	if c.aborts() {
 		return !b.stalled() || !c.Holders.Within(r.freshAbstainers())
 	}
-	if b.attests.isLockedOn(c) {
-		return b.lacksBoxes(c)
-	}
 
 	if b.lacksBoxes(c) || b.censors(c) || !r.cfg.admits(c.set()) || b.attests == r.attests && c.set().And(r.disputed(false)) != (Set{}) {
 		return true
@@ -135,7 +132,7 @@ func (b *byzantineAgreement) censors(c choice) bool {
 	if b.passesOver(c) && !b.allHaveLed() {
 		return true
 	}
-	if c.presummed() || b.attests.isLockedOn(c) {
+	if c.presummed() {
 		return false
 	}
 

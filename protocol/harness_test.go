@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"crypto/sha512"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -20,8 +21,6 @@ type world struct {
 	served map[Hash]Source // parts of posts
 	wanted []wanted        // parts that no hospital serves yet
 	tasks  []Task          // of rounds with Config.Background
-
-	expected Set // that hospitals pledge, as in release 0.6.0
 }
 
 type wanted struct {
@@ -147,7 +146,6 @@ func newTestRound(t *testing.T, cfg Config, schemes func(Party) (Scheme, error))
 
 func (w *world) step(p Party, e Event) error {
 	effects, err := w.rounds[p].Step(e)
-	effects = w.pledgeAsReleased(p, effects)
 	w.sent = append(w.sent, effects.Send...)
 	w.saved[p] = append(w.saved[p], effects.Save...)
 	w.tasks = append(w.tasks, effects.Compute...)
@@ -246,4 +244,31 @@ func (v *viewState) votesOf(step uint8, p Party) (values []Hash) {
 		}
 	}
 	return values
+}
+
+// among plays some ticks in which only these hospitals are online. In each tick they get all that they lack from each other, unless lost
+// holds for it.
+func (w *world) among(online Set, ticks int, lost func(to Party, m Message) bool) {
+	w.t.Helper()
+	for range ticks {
+		for to := range online.members {
+			require.NoError(w.t, w.step(to, Ticked{Absent: w.rounds[to].all.Minus(online)}))
+			for _, m := range slices.Clone(w.sent) {
+				arrives := online.Has(m.From) && (m.For() == 0 || m.For() == to) && (lost == nil || !lost(to, m))
+				if arrives && !w.rounds[to].hasMessage(&m) {
+					require.NoError(w.t, w.step(to, Received{m}))
+				}
+			}
+		}
+	}
+}
+
+// haveSum checks that some hospitals have the sum of a set.
+func (w *world) haveSum(hospitals, included Set) {
+	w.t.Helper()
+	for p := range hospitals.members {
+		if o := w.rounds[p].Outcome(); o == nil || o.Sum == nil || NewSet(o.Included...) != included {
+			w.t.Fatalf("hospital %d has the outcome %+v in %+v, want the sum of %v", p, o, w.rounds[p].Status(), included)
+		}
+	}
 }

@@ -54,7 +54,7 @@ func (r validator) check(m Message, content any) error {
 	case rejectPayload:
 		return r.checkRejection(m)
 	case attestPayload:
-		return r.checkAttestation(m.From, m.Slot, p)
+		return r.checkAttestation(m.Slot, p)
 	case maskedPayload:
 		return p.check(d)
 	case rollCallPayload, presumPayload, holdsSumPayload:
@@ -168,16 +168,9 @@ func (r validator) checkRejection(m Message) error {
 }
 
 // checkAttestation bounds the sequence number of an attestation, and checks its claim and its dealers.
-func (r validator) checkAttestation(from Party, slot Slot, p attestPayload) error {
+func (r validator) checkAttestation(slot Slot, p attestPayload) error {
 	n := r.description.Thresholds.Parties
 	slicing := r.description.slicingAt(slot)
-	if slot.View >= pledgeView && r.description.allowsPledges() {
-		// Only the pledge itself must be large enough. After a restart, its sender may attest less for a while.
-		if err := r.description.checkPledge(from, p); err != nil && slot.View == pledgeView {
-			return err
-		}
-		slot.View -= pledgeView
-	}
 
 	// An honest hospital attests again only for a further deal, of which there are n, or a further slice, of which a claim has eight in
 	// each byte. The 64 are slack.

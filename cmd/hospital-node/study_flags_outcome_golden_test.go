@@ -23,19 +23,6 @@ import (
 // A repeated line finds its study by the bytes of its name, call and remark, and a private line that misses it pays again. In these golden
 // files a line may therefore gain calls, but it may never lose one, or change its name.
 
-// memberships has the oldest release among the members, for each call that --outcome has stood for.
-var memberships = []struct {
-	release string
-	older   olderMembers
-}{
-	{"0.9", olderMembers{imputation: []string{"chur"}, options: []string{"chur"}, tolerance: []string{"chur"}}},
-	{"0.10", olderMembers{options: []string{"chur"}, tolerance: []string{"chur"}}},
-	{"0.11", olderMembers{tolerance: []string{"chur"}}},
-	{"0.12", olderMembers{refinements: []string{"chur"}}},
-	{"0.13", olderMembers{heapBound: []string{"chur"}}},
-	{"0.14", olderMembers{}},
-}
-
 // combinations returns every command line with one choice from each list.
 func combinations(lists ...[]string) (lines []string) {
 	if len(lists) == 0 {
@@ -87,24 +74,17 @@ func TestTheCallsOfOutcomeKeepTheirBytes(t *testing.T) {
 			command = sweepCommand
 		}
 
-		var accepted []string
-		for _, members := range memberships {
-			d, _, err := parseDesign(t, command, line)
-			d.older = members.older
-			if err != nil || folder.writeStudy(d, data) != nil {
-				continue
-			}
+		d, _, err := parseDesign(t, command, line)
+		if err != nil || folder.writeStudy(d, data) != nil {
+			continue
+		}
 
-			var others []string
-			for _, call := range d.resolved.OtherCalls {
-				others = append(others, legend.keyOf(call))
-			}
-			slices.Sort(others)
-			accepted = append(accepted, fmt.Sprintln("   ", members.release, folder.generatedName, legend.keyOf(d.resolved.Call), others))
+		var others []string
+		for _, call := range d.resolved.OtherCalls {
+			others = append(others, legend.keyOf(call))
 		}
-		if accepted != nil {
-			fmt.Fprintf(&out, "%s\n%s", line, strings.Join(accepted, ""))
-		}
+		slices.Sort(others)
+		fmt.Fprintf(&out, "%s\n%s", line, fmt.Sprintln("   ", folder.generatedName, legend.keyOf(d.resolved.Call), others))
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(legend)) {

@@ -16,25 +16,22 @@ import (
 func TestAPrivateOutcomeSaysWhyItIsNotTheRegression(t *testing.T) {
 	chur := []string{"chur"}
 	for _, c := range []struct {
-		flags string
-		older olderMembers
-		want  string
+		flags  string
+		barred []string
+		want   string
 	}{
 		{want: "^$"},
 		{flags: "--test-fraction 0", want: "Because of --test-fraction, .* DP-SGD, .* incomplete patients, and predicts worse"},
 		{flags: "--rounds 9", want: "Because of --rounds, .* DP-SGD, .* holds back a third"},
 		{flags: "--rate 0.1 --decay 2", want: "Because of --rate and --decay, "},
 		{flags: "--model mlp", want: "^With a few thousand patients, .* rarely beats the regression"},
-		{older: olderMembers{tolerance: chur, refinements: chur}, want: "upgrade at chur, .* DP-SGD"},
-		{older: olderMembers{heapBound: chur}, want: "upgrade at chur, .* 0.13.0, .* most patients share"},
-		{older: olderMembers{refinements: chur}, want: "upgrade at chur, .* 0.12.0, .* understate the AUC"},
-		{older: olderMembers{barred: chur}, want: "without chur, .* 0.12.0"},
+		{barred: chur, want: "without chur, .* 0.12.0"},
 	} {
 		d, _, err := parseDesign(t, proposeCommand, "--outcome y --privacy 3 "+c.flags)
 		require.NoError(t, err)
-		d.older = c.older
+		d.barred = c.barred
 		if got := strings.Join(d.privateWarnings(), "\n"); !regexp.MustCompile(c.want).MatchString(got) {
-			t.Errorf("%q with %+v warns %q, want %q", c.flags, c.older, got, c.want)
+			t.Errorf("%q with %+v warns %q, want %q", c.flags, c.barred, got, c.want)
 		}
 	}
 }

@@ -155,7 +155,7 @@ func TestNoRefusalIsForetoldWhileAMadeUpHospitalCouldPropose(t *testing.T) {
 }
 
 func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
-	write := func(flags string, isGiven bool, older ...string) (name, text string, equivalent []string) {
+	write := func(flags string, isGiven bool) (name, text string, equivalent []string) {
 		folder, err := newStudyFolder([]byte("[variable]\na = {range = [0, 9]}\nb = {range = [0, 9]}\nc = {range = [0, 9]}\n" +
 			"day = {range = [2020-01-01, 2021-01-01]}\ny = {levels = ['no', 'yes']}\n"))
 		require.NoError(t, err)
@@ -163,7 +163,6 @@ func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
 
 		d, _, err := parseDesign(t, proposeCommand, flags)
 		require.NoError(t, err)
-		d.older.options = older
 		require.NoError(t, folder.writeStudy(d, outcome.Data{Dictionary: folder.dictionary, IsGiven: isGiven}))
 
 		written, err := os.ReadFile(folder.studyFile())
@@ -181,16 +180,9 @@ func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
 		"--outcome y --privacy 3": `--ask 'nnet(y ~ ., decay = 1)' --privacy 3`,
 	} {
 		oldName, oldText, _ := write(released, false)
-		name, text, equivalent := write(flags, false)
-		_, fallback, ofFallback := write(flags, false, "chur")
+		name, _, equivalent := write(flags, false)
 		if name != oldName || !slices.Contains(equivalent, oldText) {
 			t.Errorf("%s is named %s and equals %q, want %s and %q", flags, name, equivalent, oldName, oldText)
-		}
-		if text != fallback && !(slices.Contains(equivalent, fallback) && slices.Contains(ofFallback, text)) {
-			t.Errorf("%s starts a second study when the members' releases change", flags)
-		}
-		if regexp.MustCompile("typical|simplify|lbfgs|split|redraw|fullest|adaptive").MatchString(fallback) {
-			t.Errorf("an older member cannot read %s", fallback)
 		}
 
 		narrowName, narrow, equivalent := write(flags+" --without b,a", false)

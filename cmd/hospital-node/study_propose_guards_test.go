@@ -1,19 +1,13 @@
 package main
 
 import (
-	"errors"
-	"net/http"
 	"os"
 	"regexp"
-	"strings"
 	"testing"
 
-	"consilium/cmd/hospital-node/internal/studycmd"
-	"consilium/internal/base/socket"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/table"
-	"consilium/node/service"
 )
 
 // shellTraining speaks the frames of a training program, and never changes its one weight.
@@ -90,26 +84,5 @@ func TestADictionaryIsExtendedOnlyIfAllItsDefinitionsStay(t *testing.T) {
 
 	if lacks(earlier, table.Variable{Name: "years", Label: "Alter"}) {
 		t.Error("a variable with another name and the same label counts as lost")
-	}
-}
-
-func TestAPrivateLineIsRefusedWhileTheNodeRunsAnEarlierRelease(t *testing.T) {
-	home := t.TempDir()
-	listener, err := socket.Listen(home, service.SocketFile)
-	require.NoError(t, err)
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !strings.HasSuffix(r.URL.Path, "/mean-imputation") {
-			w.WriteHeader(http.StatusNotFound)
-		}
-		_, _ = w.Write([]byte("[]"))
-	})}
-	go func() { _ = server.Serve(listener) }()
-	defer server.Close()
-
-	for epsilon, want := range map[float64]error{0: nil, 1: errRestartFirst} {
-		p := flagProposal{Flags: &studycmd.Flags{Home: home}, design: &design{epsilon: epsilon}}
-		if err := p.findOlderMembers(t.Context()); !errors.Is(err, want) {
-			t.Errorf("with epsilon = %v: got %v, want %v", epsilon, err, want)
-		}
 	}
 }

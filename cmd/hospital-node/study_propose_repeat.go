@@ -14,7 +14,6 @@ import (
 	"consilium/model/outcome"
 	"consilium/model/table"
 	"consilium/node/study/catalogue"
-	"consilium/node/study/newstudy"
 	"consilium/node/tables/snapshot"
 	"consilium/testnet/studytext"
 )
@@ -174,6 +173,6 @@ func (f *studyFolder) wasProposedAs(e *catalogue.Entry, needed catalogue.Likenes
 		return false
 	}
 
-	wasWritten := func(text []byte) bool { return e.WasWrittenAs(text, newstudy.Keys{}) }
+	wasWritten := func(text []byte) bool { return e.WasWrittenAs(text) }
 	return wasWritten(written) || slices.ContainsFunc(f.equivalent, wasWritten)
 }

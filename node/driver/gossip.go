@@ -57,11 +57,7 @@ type detour struct {
 // topics and the detours append /for/N and /of/N to it.
 func topicName(n *Node) string {
 	r := n.hospital.Roster.Settled()
-	what := n.study.Hash.Short()
-	if number := n.study.Computation; number != firstComputation {
-		what += fmt.Sprintf(".%d", number)
-	}
-	return fmt.Sprintf("/consilium/%s/%d/%s/%s", r.Federation, r.Epoch, r.Hash().Short(), what)
+	return fmt.Sprintf("/consilium/%s/%d/%s/%s.%d", r.Federation, r.Epoch, r.Hash().Short(), n.study.Hash.Short(), n.study.Computation)
 }
 
 // joinGossip joins all topics of the study, and subscribes to the broadcasts and to this hospital's private topic. The caller must

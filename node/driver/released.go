@@ -16,9 +16,6 @@ type Released struct {
 	LocalAbsences    bool   // the position has no absences, and each hospital knows only those that it has witnessed
 }
 
-// firstComputation is the Description.Computation of release 0.1.0, whose topics name none.
-const firstComputation = 1
-
 // witnessedAbsences reconstructs the absences from the history of the rounds that this hospital finished, for
 // Released.LocalAbsences. This hospital was itself missing from the rounds that it skipped,
 // except perhaps from the first, in which it may have posted its update before it went offline.

@@ -2,7 +2,6 @@ package driver
 
 import (
 	"consilium/node/driver/ratchet"
-	"consilium/node/feature"
 	"consilium/node/identity"
 	"consilium/protocol"
 )
@@ -15,5 +14,5 @@ const minRatchetParties = 20
 func (n *Node) newSealer(d protocol.Description) ratchet.Sealer {
 	hasBoxes := d.Scheme != protocol.SchemePaillier
 	isLarge := n.hospital.Parties() >= minRatchetParties || n.cfg.ratchets
-	return n.chains.Sealer(identity.NewSealer(), hasBoxes && isLarge && feature.Ratchet.Everywhere(n.hospital))
+	return n.chains.Sealer(identity.NewSealer(), hasBoxes && isLarge)
 }

@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"sync"
 	"testing"
-	"testing/synctest"
 	"time"
 
 	"consilium/internal/test/long"
-	"consilium/node/simhost"
 	"consilium/protocol"
 )
 
@@ -85,25 +83,4 @@ func TestRatchetSurvivesARestartAndADropout(t *testing.T) {
 			})
 		})
 	}
-}
-
-func TestNoRatchetBesideAnEarlierRelease(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		f := newFederation(t, 3, plan{Rounds: 3, Tick: 100 * time.Millisecond})
-		lines := f.Simulate()
-
-		var boxes boxCount
-		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
-			cfg := boxes.ratcheting(f, i)
-			if i == 0 {
-				cfg.NewHost = simhost.Maker(lines, 100*simhost.Mbps, "hospital-node/0.5.0")
-				cfg.ratchets = false
-			}
-			return f.run(ctx, cfg, i)
-		})
-
-		if boxes.chained != [10]int{} || boxes.exchanged[3] == 0 {
-			t.Errorf("by round, %v boxes are chained and %v exchanged; want only exchanges", boxes.chained, boxes.exchanged)
-		}
-	})
 }

@@ -28,7 +28,7 @@ type onShares struct {
 
 // onShares connects to the other hospitals, and reports progress while f computes.
 func (r *run) onShares(ctx context.Context, f func(ctx context.Context, s *onShares) ([]byte, error)) (*Outcome, error) {
-	s := &onShares{run: r, mesh: mpc.ForStudy(r.hospital, r.Study.Computation()), at: Progress{OnShares: true}}
+	s := &onShares{run: r, mesh: mpc.ForStudy(r.hospital, r.Study.Kind().Computation()), at: Progress{OnShares: true}}
 	defer s.mesh.Close()
 	s.at.Smallest = r.hospital.Parties()
 	s.at.Last, s.at.Early = r.kind.last(r.Job)

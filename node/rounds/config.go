@@ -2,7 +2,6 @@ package rounds
 
 import (
 	"errors"
-	"fmt"
 	"time"
 
 	"consilium/model"
@@ -87,6 +86,10 @@ type Absence = driver.Absence
 // DiffersError reports that a quorum agrees on a description of the round that differs from this hospital's.
 type DiffersError = driver.DiffersError
 
+// programStepSuffix ends the name of each step of a program. It is part of the descriptions in stored round logs, which a study could not
+// resume under another one.
+const programStepSuffix = "/4"
+
 // description returns what the driver has to know about the study, in a federation with these thresholds.
 func (p *part) description(t protocol.Thresholds) driver.Description {
 	s := p.Study
@@ -94,7 +97,7 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 	d := driver.Description{
 		Name:        s.Name,
 		Hash:        s.Hash(),
-		Computation: s.Computation(),
+		Computation: s.Kind().Computation(),
 		Text:        s.Text(),
 		Differences: s.Differences,
 		Scheme:      s.Scheme,
@@ -119,7 +122,7 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 	case study.Task:
 		d.Released = driver.Released{FirstSlicing: true, ReplicatesSlices: true, LocalAbsences: true}
 	case study.Program:
-		d.Released = driver.Released{StepSuffix: fmt.Sprint("/", s.Computation())}
+		d.Released = driver.Released{StepSuffix: programStepSuffix}
 	default:
 		d.Released = driver.Released{FirstSlicing: true}
 	}

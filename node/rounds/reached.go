@@ -6,7 +6,6 @@ import (
 	"consilium/model/table"
 	"consilium/node/driver"
 	"consilium/node/migrate/released"
-	"consilium/node/study"
 	"consilium/protocol"
 )
 
@@ -28,10 +27,14 @@ func EndLog(dir string, apply func([]byte, protocol.Vector) ([]byte, error)) err
 	return driver.EndLog(dir, replayer(apply))
 }
 
+// loggedSums is the version of the arithmetic by which a program's sums are applied, which each logged sum names. It belongs to the stored
+// format, and does not follow the number that members announce.
+const loggedSums = 4
+
 // replayer returns what replays the logged sums of a training program, including those that release 0.4.0 has logged.
 func replayer(apply func([]byte, protocol.Vector) ([]byte, error)) driver.Replayer {
 	return driver.Replayer{
-		Computation: study.Computations[study.Program],
+		Computation: loggedSums,
 		Apply:       apply,
 		Unnamed:     func(state []byte, sum protocol.Vector) ([]byte, error) { return apply(released.Tag(state), sum) },
 	}

@@ -21,8 +21,7 @@ type Config struct {
 	// members, because one member can then read a vector after lost messages. Join warns of that.
 	Scheme string
 	// Hybrid makes paillier fast for long vectors: a member encrypts its vector under a fresh ring-LWE key, and only that key under
-	// Paillier. Secrecy then rests on both assumptions. Vectors shorter than [protocol.MinHybridLength] stay plain. All members need
-	// release 0.9.0.
+	// Paillier. Secrecy then rests on both assumptions. Vectors shorter than [protocol.MinHybridLength] stay plain.
 	Hybrid bool
 	// Length is the number of values in a vector.
 	Length int
@@ -34,7 +33,7 @@ type Config struct {
 	Timeout time.Duration
 	// Colluders is the number of members that must learn no more than one sum of each round, even if they cheat and control the network
 	// while another member is restored from a backup. The default is 1. Among n members it is at most n−3, and rounds then go on without
-	// at most (n−Colluders−1)/2. Under paillier it must also be below half of the key's holders. Above 1, all members need release 0.8.0.
+	// at most (n−Colluders−1)/2. Under paillier it must also be below half of the key's holders.
 	// If the roster tolerates Byzantine members, lost messages void this promise under shamir: choose masked or paillier.
 	Colluders int
 	// Node optionally gives this member a logger, or overrides the settings of its home.
@@ -47,7 +46,9 @@ const (
 	maxSum         = 1<<59 - 1 // fits every scheme
 
 	// computation is the version of what peers send each other. Raise it when that changes.
-	computation = 1
+	computation = 2
+	// computedSince is the first release with that number.
+	computedSince = "0.18.0"
 )
 
 // withDefaults returns the configuration with its defaults filled in, or says what is wrong with it.
@@ -74,7 +75,7 @@ func (c Config) withDefaults() (Config, error) {
 func (c Config) description(name string) driver.Description {
 	text := fmt.Sprintf("name=%q scheme=%s length=%d limit=%d timeout=%v", name, c.Scheme, c.Length, c.Limit, c.Timeout)
 	thresholds := protocol.Thresholds.WithSafeQuorum
-	if c.Colluders > 1 { // the safe quorum holds against one, and such a series keeps the hash of earlier releases
+	if c.Colluders > 1 { // the safe quorum holds against one, and such a series keeps its stored hash
 		thresholds = func(t protocol.Thresholds) protocol.Thresholds { return t.WithStrictQuorum(c.Colluders) }
 		text += fmt.Sprint(" colluders=", c.Colluders)
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
+	"consilium/node"
 	"consilium/node/driver"
 )
 
@@ -44,6 +45,8 @@ func (p *Peer) explainWait(cause error) error {
 		name := h.Name(party)
 		if why, _ := p.differences.Load(party); !h.IsConnected(party) {
 			name += " (not connected)"
+		} else if version := h.VersionOf(party); version != "" && node.CompareVersions(version, computedSince) < 0 {
+			name += fmt.Sprintf(" (runs release %s, and must upgrade to %s)", version, node.Version)
 		} else if why != nil && why != "" {
 			mismatch = fmt.Errorf("%w at %s: %s", ErrConfigMismatch, name, why)
 			name += " (another name or Config)"

@@ -75,11 +75,11 @@ func TestAHybridSeries(t *testing.T) {
 
 		// Identify may replace the version again while the connections settle.
 		await.State(t, "a names b", func() (any, bool) {
-			require.NoError(t, h.Host.Peerstore().Put(h.PeerID(b.hospital.Self), "AgentVersion", "hospital-node/0.8.0"))
+			require.NoError(t, h.Host.Peerstore().Put(h.PeerID(b.hospital.Self), "AgentVersion", "hospital-node/0.17.0"))
 			brief, cancel := context.WithTimeout(ctx, 100*time.Millisecond)
 			defer cancel()
 			_, err := a.Sum(brief, 1, make([]int64, cfg.Length))
-			return err, strings.Contains(fmt.Sprint(err), "b runs release 0.8.0")
+			return err, strings.Contains(fmt.Sprint(err), "b (runs release 0.17.0, and must upgrade")
 		})
 	})
 }

@@ -12,7 +12,6 @@ import (
 
 	"consilium/node"
 	"consilium/node/driver"
-	"consilium/node/feature"
 	"consilium/protocol"
 )
 
@@ -56,7 +55,7 @@ func Join(home, name string, cfg Config) (*Peer, error) {
 		return nil, fmt.Errorf("join %s: %w", name, err)
 	}
 
-	// The default cannot change, because members that run an earlier release must arrive at the same scheme.
+	// The default cannot change, because a stored series must resume under the same scheme.
 	if isDefaultScheme && h.Roster.Thresholds().Liars > 0 {
 		cmp.Or(cfg.Node.Logger, slog.Default()).Warn("this roster tolerates Byzantine members, so under the default scheme, shamir, one " +
 			`member can read a vector after lost messages: set Config.Scheme to "masked" at all members`)
@@ -99,12 +98,7 @@ func (p *Peer) start(cfg Config) error {
 		Work:       p.series,
 		Leave:      p.leave,
 		BeforeDeal: binding.save,
-		Compared: func(party protocol.Party, difference string) {
-			p.differences.Store(party, difference)
-			if cfg.Hybrid {
-				p.refuseEarlierRelease(party)
-			}
-		},
+		Compared:   func(party protocol.Party, difference string) { p.differences.Store(party, difference) },
 		Reached: func(r driver.Reached) {
 			p.series.advance(r.State)
 			markReported()
@@ -126,15 +120,6 @@ func (p *Peer) start(cfg Config) error {
 	}()
 	<-reported // Run begins with the state that the home has saved, which the first Sum must know
 	return nil
-}
-
-// refuseEarlierRelease ends a hybrid series that has no sum yet if a member's release cannot join it, since that member would be left
-// out of every round. Only a connected member is judged: the release that the home remembers may be out of date.
-func (p *Peer) refuseEarlierRelease(party protocol.Party) {
-	if version := p.hospital.VersionOf(party); !feature.Hybrid.In(version) && !p.series.hasSum() {
-		p.series.fail(fmt.Errorf("%w: %s runs release %s, which has no hybrid encryption: upgrade it, or leave Hybrid out",
-			ErrConfigMismatch, p.hospital.Name(party), version))
-	}
 }
 
 // Sum contributes a vector to a round, and waits for the result. Rounds are numbered from 1, and each follows the last Result.Round.

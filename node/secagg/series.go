@@ -81,13 +81,6 @@ func (s *series) advance(state []byte) {
 	})
 }
 
-// hasSum reports whether a round has ended.
-func (s *series) hasSum() bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return roundOf(s.latest) > 0
-}
-
 // fail makes Sum return an error. The first one stays.
 func (s *series) fail(err error) {
 	s.change(func() {

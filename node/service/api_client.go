@@ -32,6 +32,8 @@ type Client struct {
 // ErrNotRunning reports that no node runs on a home.
 var ErrNotRunning = errors.New("the node is not running")
 
+var errOtherRelease = errors.New("the running node is of another release than this command: restart the node, and repeat the command")
+
 // NewClient returns a client for the node of a home.
 func NewClient(home string) *Client {
 	return &Client{home, socket.Client(home, SocketFile)}
@@ -77,8 +79,17 @@ func (c *Client) Dictionary(ctx context.Context) (text []byte, err error) {
 	return text, err
 }
 
-// Propose calls Service.Propose.
+// Propose calls Service.Propose. It refuses a node of another release, which would write other defaults, and might not recognise a
+// repeated request.
 func (c *Client) Propose(ctx context.Context, w Wanted) (shown *Shown, err error) {
+	var version string
+	if err := c.do(ctx, http.MethodGet, "/version", nil, &version); err != nil {
+		return nil, err
+	}
+	if version != node.Version {
+		return nil, errOtherRelease
+	}
+
 	err = c.do(ctx, http.MethodPost, "/studies", w, &shown)
 	return shown, err
 }
@@ -162,6 +173,9 @@ func (c *Client) do(ctx context.Context, method, path string, body, result any) 
 	}
 	defer response.Body.Close()
 
+	if response.StatusCode == http.StatusNotFound {
+		return errOtherRelease
+	}
 	if response.StatusCode != http.StatusOK {
 		var f errorBody
 		if err := json.NewDecoder(response.Body).Decode(&f); err != nil || f.Error == "" {

@@ -76,3 +76,24 @@ func TestACommandWaitsForANodeThatReopens(t *testing.T) {
 		t.Errorf("a stopped node: got %v, want %v", err, ErrNotRunning)
 	}
 }
+
+func TestNothingIsProposedToANodeOfAnotherRelease(t *testing.T) {
+	for name, version := range map[string]http.HandlerFunc{
+		"without the route": http.NotFound,
+		"with it":           jsonHandler(func(*http.Request) (any, error) { return "0.1.0", nil }),
+	} {
+		home := t.TempDir()
+		l, err := socket.Listen(home, SocketFile)
+		require.NoError(t, err)
+		mux := http.NewServeMux()
+		mux.Handle("GET /version", version)
+		mux.HandleFunc("POST /studies", func(http.ResponseWriter, *http.Request) { t.Errorf("%s: the study was sent", name) })
+		server := &http.Server{Handler: mux}
+		go func() { _ = server.Serve(l) }()
+		defer server.Close()
+
+		if _, err := NewClient(home).Propose(t.Context(), Wanted{}); !errors.Is(err, errOtherRelease) {
+			t.Errorf("%s: got %v, want %v", name, err, errOtherRelease)
+		}
+	}
+}

@@ -16,13 +16,11 @@ import (
 	"consilium/node/study/proposal"
 )
 
-func TestAProposalGetsOnlyTheKeysThatAllMembersRead(t *testing.T) {
+func TestAnOlderMemberCostsAProposalNoDefault(t *testing.T) {
 	t.Parallel()
 
-	for version, want := range map[string]string{
-		node.Version: "carry = true\nstopping = \"all\"\nselection = \"fullest\"\nname",
-		"0.7.0":      "selection = \"fullest\"\nname",
-	} {
+	const want = "carry = true\nstopping = \"all\"\nselection = \"fullest\"\nname"
+	for _, version := range []string{node.Version, "0.7.0"} {
 		synctest.Test(t, func(t *testing.T) {
 			f := newFederation(t, 3)
 			f.addTable(0, 150)
@@ -35,20 +33,13 @@ func TestAProposalGetsOnlyTheKeysThatAllMembersRead(t *testing.T) {
 			client := NewClient(f.Homes[0])
 			files, err := client.Files(t.Context(), "net")
 			require.NoError(t, err)
-			if got := string(files[proposal.StudyFile]); !strings.HasPrefix(got, want) {
-				t.Errorf("with a member of %s the proposal is %q, want it to begin with %q", version, got, want)
+			if got := string(files[proposal.StudyFile]); !strings.Contains(got, want) {
+				t.Errorf("with a member of %s the proposal is %q, want it to have %q", version, got, want)
 			}
 
 			again, err := client.Propose(t.Context(), Wanted{Files: map[string][]byte{proposal.StudyFile: written.Text()}, Ask: true})
 			if err != nil || !again.Known {
 				t.Errorf("asking again does not find the proposal: %v", err)
-			}
-
-			for key, value := range map[string]string{"carry": "false", "stopping": "'all'"} {
-				_, _, err = f.ask([]byte(askedDictionary), key, key+" = "+value+"\n"+selectingNetwork)
-				if isRefused := err != nil && strings.Contains(err.Error(), "does not know "+key); isRefused != (version == "0.7.0") {
-					t.Errorf("%s with a member of %s: %v", key, version, err)
-				}
 			}
 		})
 	}

@@ -18,6 +18,7 @@ import (
 	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/node/study/catalogue"
+	"consilium/node/study/newstudy"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
@@ -151,7 +152,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Definitions", describeDefinitions(j)},
 	}
 	closing := []Line{
-		{"Stronger", s.describeColluders(e)},
+		{"Stronger", newstudy.SuggestColluders(e.Study.Spec, e.Roster.Thresholds())},
 		{"Noise", describeNoise(j)},
 		{"Answers", answersText(shown.Decisions)},
 	}

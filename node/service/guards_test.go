@@ -148,3 +148,11 @@ func TestApproversAreToldOfAStartOnlyIfItHasTheModelsChecksum(t *testing.T) {
 		}
 	}
 }
+
+// programFiles returns a study with further keys below [program], and in its pack.
+func programFiles(name, programKeys, packKeys string) map[string][]byte {
+	return map[string][]byte{
+		proposal.StudyFile: fmt.Appendf(nil, "name = %q\n[program]\nfile = 'p.toml'\n%s", name, programKeys),
+		"p.toml":           []byte("metrics = ['loss']\n" + packKeys + "[[tensor]]\nname = 'w'\ndtype = 'F32'\n[[file]]\nname = 'a.py'\ntext = ''\n"),
+	}
+}

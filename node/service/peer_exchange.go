@@ -58,7 +58,7 @@ type peers struct {
 	settledRoster protocol.Hash
 	about         atomic.Pointer[Hospital]
 	failing       atomic.Pointer[protocol.Hash]
-	computes      map[study.Kind]int // study.Computations; tests set nil to act as release 0.1.0, which ignores them
+	computes      map[study.Kind]int // study.Computations, except in tests
 
 	// Only the owner's goroutine touches these.
 	book     *proposal.Book

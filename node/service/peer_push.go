@@ -16,7 +16,7 @@ import (
 )
 
 // A push is a hello followed by the sender's new notices, which the receiver acknowledges with an empty frame. It is only a shortcut:
-// whenever it fails, as it does with releases up to 0.5.0, the sender begins an exchange.
+// whenever it fails, the sender begins an exchange.
 const (
 	pushProtocol = "/consilium/push/1"
 	// followUpDelay is how long books may differ after a push before they are compared. Other pushes are often still on their way.

@@ -7,7 +7,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node"
-	"consilium/node/feature"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -28,7 +27,28 @@ func (x *peers) incompatible(p *proposal.Study) (set protocol.Set) {
 // isIncompatible reports whether one hospital computes a kind of study differently. The caller holds x.presence.
 func (x *peers) isIncompatible(party protocol.Party, kind study.Kind) bool {
 	peer := &x.presence.hellos[party]
-	return x.computes != nil && !peer.at.IsZero() && peer.computes(kind) != x.computes[kind]
+	return !peer.at.IsZero() && peer.Computes[kind] != x.computes[kind]
+}
+
+// outdated returns the members that have not decided on a study, and whose last known release is too old to take part. They may be offline.
+func (x *peers) outdated(p *proposal.Study) (set protocol.Set) {
+	for _, party := range x.hospital.Others() {
+		if version := x.hospital.LastVersionOf(party); version != "" && p.Said(party) == nil &&
+			node.CompareVersions(version, study.ComputedSince) < 0 {
+			set.Add(party)
+		}
+	}
+	return set
+}
+
+// describeOutdated tells the outdated members of a study to upgrade, or returns "".
+func (x *peers) describeOutdated(p *proposal.Study) string {
+	var sentences []string
+	for _, party := range x.outdated(p).Parties() {
+		sentences = append(sentences, fmt.Sprintf("%s runs version %s of the program, and must install version %s to take part.",
+			words.Name(x.hospital.Name(party)), x.hospital.LastVersionOf(party), node.Version))
+	}
+	return strings.Join(sentences, " ")
 }
 
 // describeUpgrades says which hospitals must upgrade before a study can begin, or returns "".
@@ -36,12 +56,12 @@ func (x *peers) describeUpgrades(p *proposal.Study) string {
 	var older, newer []string
 	version := "" // of a newer hospital if there is one, and else of an older one
 
-	incompatible := x.incompatible(p)
+	incompatible := x.incompatible(p).Minus(x.outdated(p)) // describeOutdated names those
 	x.presence.Lock()
 	defer x.presence.Unlock()
 	for _, party := range incompatible.Parties() {
 		peer := &x.presence.hellos[party]
-		if peer.computes(p.Spec.Kind()) > x.computes[p.Spec.Kind()] {
+		if peer.Computes[p.Spec.Kind()] > x.computes[p.Spec.Kind()] {
 			newer = append(newer, words.Name(x.hospital.Name(party)))
 			version = node.ReadableVersion(peer.Version)
 		} else if older = append(older, words.Name(x.hospital.Name(party))); len(newer) == 0 {
@@ -87,21 +107,28 @@ func (x *peers) describeIncompatible(p *proposal.Study) (names []string, version
 	for _, party := range parties {
 		versions = append(versions, node.ReadableVersion(x.presence.hellos[party].Version))
 	}
-	slices.SortFunc(versions, feature.CompareVersions)
+	slices.SortFunc(versions, node.CompareVersions)
 	return words.Names(x.hospital.Roster.Names(parties)), strings.Join(slices.Compact(versions), " or ")
 }
 
-// mayRead reports whether a notice may be sent to a hospital. Approvals are withheld from an incompatible hospital until it has
-// upgraded, because it would otherwise begin the study.
+// mayRead reports whether a notice may be sent to a hospital. An incompatible one gets no approval, because it would begin the study. Nor
+// does it hear of a study that was written for a later computation, whose proposal it would take for its sender's fault. It gets both in the
+// first exchange after its upgrade.
 func (x *peers) mayRead(party protocol.Party, n *proposal.Notice) bool {
-	// Proposals, rejections and ends cannot make a hospital begin a study.
-	if n.Statement == nil || n.Statement.Stage == proposal.No || n.Statement.Stage == proposal.Ended {
-		return true
+	var p *proposal.Study
+	if n.Statement == nil {
+		p = x.book.Proposed(n)
+	} else {
+		p = x.book.Study(n.Statement.Study)
 	}
-	p := x.book.Study(n.Statement.Study)
+
 	x.presence.Lock()
 	defer x.presence.Unlock()
-	return p == nil || !x.isIncompatible(party, p.Spec.Kind())
+	if p == nil || !x.isIncompatible(party, p.Spec.Kind()) {
+		return true
+	}
+	isApproval := n.Statement != nil && (n.Statement.Stage == proposal.Yes || n.Statement.Stage == proposal.Began)
+	return !isApproval && p.Spec.Computation <= x.presence.hellos[party].Computes[p.Spec.Kind()]
 }
 
 // readable drops the notices that a hospital may not read yet.

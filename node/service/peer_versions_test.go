@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
@@ -12,9 +13,10 @@ import (
 	"consilium/node/record"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
+	"consilium/protocol"
 )
 
-// A hospital of a version that computes a study differently, and says nothing of that, as 0.1.0 does, hears of no
+// A hospital of a version that computes a study differently hears of no
 // approval. So it sends nothing, and the others say for which version they wait. All begin when it has upgraded.
 func TestAStudyWaitsForVersions(t *testing.T) {
 	long.SkipIfShort(t)
@@ -42,7 +44,7 @@ func TestAStudyWaitsForVersions(t *testing.T) {
 		}
 		for _, i := range []int{1, 2, 3} {
 			f.waitFor(i, name, func(l Listed) bool {
-				return l.State == proposal.Waiting && strings.HasPrefix(l.Now, "It waits until") && strings.Contains(l.Now, "version")
+				return l.State == proposal.Asked && strings.Contains(l.Now, "It waits until H1 installs version")
 			})
 		}
 		if l := f.wait(0, name, proposal.Asked); l.Mine != "yes" {
@@ -74,5 +76,49 @@ func (f *federation) waitFor(i int, name string, right func(Listed) bool) {
 		all, err := f.services[i].List(f.t.Context())
 		require.NoError(f.t, err)
 		return all, slices.ContainsFunc(all, func(l Listed) bool { return l.Name == name && right(l) })
+	})
+}
+
+// announce leaves a version at one hospital as identify would, on behalf of another that has been stopped.
+func (f *federation) announce(at, from int, version string) {
+	time.Sleep(time.Second) // its real announcement may still be on its way
+	h := f.services[at].hospital
+	require.NoError(f.t, h.Host.Peerstore().Put(h.PeerID(protocol.Party(from+1)), "AgentVersion", "hospital-node/"+version))
+}
+
+func TestTheReleaseOfAnOfflineMemberOutlastsARestart(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		name := f.propose(0, small)
+		f.end(3)
+		f.announce(0, 3, "0.17.0")
+		f.end(0)
+		f.start(0)
+
+		const want = "H4 runs version 0.17.0 of the program, and must install"
+		if now := f.wait(0, name, proposal.Asked).Now; !strings.Contains(now, want) || strings.Count(now, "must install") != 1 {
+			t.Errorf("the open study says %q, want only %q", now, want)
+		}
+
+		f.start(3)
+		f.until(0, name, "notices the upgrade", func(l Listed) bool { return !strings.Contains(l.Now, "must install") })
+	})
+}
+
+func TestARunningStudyNamesAnOlderMember(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 4)
+		name := f.propose(0, "needs = 3\n"+small)
+		f.end(3)
+		f.announce(0, 3, "0.17.0")
+		f.slowDown(1, time.Minute)
+		f.answerAll(name, 1, 2)
+
+		const want = "H4 runs version 0.17.0 of the program, and must install"
+		if now := f.wait(0, name, proposal.Running).Now; !strings.Contains(now, want) {
+			t.Errorf("got %q, want %q", now, want)
+		}
 	})
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/node/feature"
 	"consilium/node/study/newstudy"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -56,12 +55,10 @@ func (s *Service) view() proposal.Sight {
 		Apart:  s.signer.unfitPartners,
 		Name:   func(p protocol.Party) string { return words.Name(s.hospital.Name(p)) },
 		Waited: s.hasWaited,
+		Visits: s.visitsOf,
 	}
 
 	s.visits.observe(sight.Here, s.hospital.Roster.Thresholds().Quorum(), time.Now())
-	if feature.QuietWaits.Everywhere(s.hospital) { // one older member would use up the messages of a waiting round
-		sight.Visits = s.visitsOf
-	}
 	return sight
 }
 
@@ -95,7 +92,7 @@ func (s *Service) visitsOf(study *proposal.Study) (seen, overdue protocol.Set) {
 func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
 	absent := study.Approved().Minus(s.peers.reachable())
 	t := study.Spec.RoundThresholds(s.hospital.Roster.Thresholds())
-	if !feature.QuietWaits.Everywhere(s.hospital) || !newstudy.CanStartInTurns(study.Spec, t) {
+	if !newstudy.CanStartInTurns(study.Spec, t) {
 		return absent.Parties()
 	}
 

@@ -74,7 +74,7 @@ func TestSixWithTwoColludersGoOnWithoutOneAndPauseWithoutTwo(t *testing.T) {
 	})
 }
 
-func TestAProposalGetsTheSafeQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
+func TestAProposalGetsTheSafeQuorumEvenBesideAnOlderMember(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
@@ -102,16 +102,13 @@ func TestAProposalGetsTheSafeQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
 
 		mixed, err := propose("name = \"mixed\"\n")
 		require.NoError(t, err)
-		if !strings.Contains(mixed.Text, "One hospital alone is enough") {
-			t.Errorf("approvers are not warned of the majority:\n%s", mixed.Text)
-		}
-		if _, err := propose("name = \"strict\"\nquorum = \"safe\"\n"); err == nil || !strings.Contains(err.Error(), "H5 runs a version") {
-			t.Errorf("a key that H5 cannot read: %v", err)
+		if !strings.Contains(mixed.Text, "Four of the five members") || !strings.Contains(mixed.Now, "H5 runs version 0.5.0") {
+			t.Errorf("want the safe quorum, and H5 named:\n%s", mixed.Text)
 		}
 	})
 }
 
-func TestColludersGetTheStrictQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
+func TestColludersGetTheStrictQuorumEvenBesideAnOlderMember(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
@@ -135,13 +132,6 @@ func TestColludersGetTheStrictQuorumUnlessAMemberDoesNotKnowIt(t *testing.T) {
 
 		f.end(4)
 		f.announce(0, 4, "0.7.0")
-		expect("name = 'mixed'", "does not give the protection")
-		expect("name = 'strict'\nquorum = 'strict'", "H5 runs a version")
-
-		// After the upgrade, the same file finds the study that was proposed with the safe quorum.
-		const private = "name = 'private'\ntrainer = 'fedsgd'\nprivacy = {epsilon = 3}"
-		expect(private, "restored from a backup, one fewer")
-		f.announce(0, 4, "0.8.0")
-		expect(private, "restored from a backup, one fewer")
+		expect("name = 'mixed'", "holds against two members, and goes on without one instead of two")
 	})
 }

@@ -14,14 +14,13 @@ import (
 
 	"consilium/model/table"
 	"consilium/node/study/catalogue"
-	"consilium/node/study/newstudy"
 	"consilium/node/study/proposal"
 )
 
 // findOrPrepare returns the latest stored study that answers a request. If there is none it returns nil, after adding this hospital's
 // dictionary to files that lack theirs under Wanted.Ask.
 func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) {
-	r := &repetition{Wanted: w, unreadable: federationOf(s.hospital).Without}
+	r := &repetition{Wanted: w}
 	_, _ = toml.Decode(string(w.Files[proposal.StudyFile]), &r.keys) // propose reports syntax errors
 	if own, err := os.ReadFile(filepath.Join(s.hospital.Home, table.DictionaryFile)); err == nil && r.lacksDictionary() {
 		w.Files[r.keys.Dictionary] = own
@@ -88,8 +87,7 @@ func (s *Service) showStored(ctx context.Context, e *catalogue.Entry, w *Wanted)
 // repetition compares a request with stored studies.
 type repetition struct {
 	*Wanted
-	keys       struct{ Name, Dictionary string } // of its study file
-	unreadable newstudy.Keys
+	keys struct{ Name, Dictionary string } // of its study file
 }
 
 // lacksDictionary reports whether the request leaves its dictionary to the node. Only its study file can be compared then.
@@ -100,7 +98,7 @@ func (r *repetition) lacksDictionary() bool {
 // matches reports whether a study was proposed from the request's files, apart from the defaults that a node adds.
 func (r *repetition) matches(e *catalogue.Entry) bool {
 	stored := e.Study.Proposal.Files
-	isProposalOf := func(written []byte) bool { return e.WasWrittenAs(written, r.unreadable) }
+	isProposalOf := func(written []byte) bool { return e.WasWrittenAs(written) }
 	if r.Ask && slices.ContainsFunc(r.Equivalent, isProposalOf) {
 		return r.lacksDictionary() || bytes.Equal(stored[r.keys.Dictionary], r.Files[r.keys.Dictionary])
 	}

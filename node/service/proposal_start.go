@@ -12,6 +12,7 @@ import (
 	"consilium/node/study/blob"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
+	"consilium/node/trainer"
 	"consilium/protocol"
 )
 
@@ -53,10 +54,21 @@ func (s *Service) resolveStartModel(ctx context.Context, files map[string][]byte
 	return namesakes, err
 }
 
+// packOf returns the packed program of a study, or nil if it has none that can run.
+func packOf(spec *study.Study) *trainer.Bundle {
+	if spec.Kind() != study.Program {
+		return nil
+	}
+	plan, err := spec.ExternalPlan(protocol.Thresholds{Parties: 1})
+	if err != nil {
+		return nil
+	}
+	return plan.Bundle
+}
+
 // checkUntrainedValidation refuses a study without `start` that could never begin: a validation sums no statistics of its own.
 func checkUntrainedValidation(spec *study.Study) error {
-	keys := programKeys(spec)
-	if spec.Kind() != study.Program || !spec.External.Validate || !keys.IsDefined("scalers") && !keys.IsDefined("pooled") {
+	if pack := packOf(spec); pack == nil || !spec.External.Validate || !pack.PoolsStatistics() {
 		return nil
 	}
 	return errors.New("a validation takes the figures of consilium.StandardScaler and consilium.pooled from a trained model: name one " +

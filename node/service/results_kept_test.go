@@ -3,10 +3,8 @@ package service
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -56,26 +54,6 @@ func TestAHospitalThatReturnsSeesItsFiguresOfBothModels(t *testing.T) {
 		for _, name := range []string{"other.safetensors", "other-1.json"} {
 			_, err := os.Stat(filepath.Join(folder, name))
 			require.NoError(t, err)
-		}
-	})
-}
-
-func TestAnEarlierReleaseKeepsTheVotesAlone(t *testing.T) {
-	t.Parallel()
-
-	synctest.Test(t, func(t *testing.T) {
-		f := newFederation(t, 3)
-		f.addTable(0, 150)
-		time.Sleep(time.Second)
-		f.end(2)
-		f.announce(0, 2, "0.5.0")
-
-		// The key would be refused, so the proposal has none.
-		_, _, err := f.ask([]byte(askedDictionary), "mixed", selectingNetwork)
-		require.NoError(t, err)
-		_, _, err = f.ask([]byte(askedDictionary), "strict", "selection = \"fullest\"\n"+selectingNetwork)
-		if err == nil || !strings.Contains(err.Error(), "does not know selection") {
-			t.Errorf("a key that H3 cannot read: %v", err)
 		}
 	})
 }

@@ -14,7 +14,6 @@ import (
 	"consilium/internal/base/panics"
 	"consilium/model/curve"
 	"consilium/node"
-	"consilium/node/feature"
 	"consilium/node/record"
 	"consilium/node/record/auditlog"
 	"consilium/node/results/stopped"
@@ -239,7 +238,7 @@ func (x *stoppedTrainings) viewOf(t *stoppedTraining) (v stopped.View) {
 		if party != t.epoch.self {
 			v.Others.Add(party)
 		}
-		if now := t.current[party]; now != 0 && x.hospital.IsConnected(now) && feature.StoppedClaims.In(x.hospital.LastVersionOf(now)) {
+		if now := t.current[party]; now != 0 && x.hospital.IsConnected(now) {
 			v.Reachable.Add(party)
 		}
 	}

@@ -65,8 +65,8 @@ func (s *Service) scheduleAlone(ctx context.Context) {
 				continue
 			}
 
-			keys := programKeys(p.Spec)
-			mayBeDue := keys.IsDefined("alone") || keys.IsDefined("loop") || p.Spec.Asks() && p.Spec.HasCurve()
+			pack := packOf(p.Spec)
+			mayBeDue := pack != nil && pack.RunsAfterTraining() || p.Spec.Asks() && p.Spec.HasCurve()
 			if !mayBeDue || s.lifeOf(p).IsDeleted() {
 				q.settled[p.ID] = true
 			} else if no, isRejected := s.signer.facts.rejection(p); isRejected && !no.Follows { // a restored home's no came after the end

@@ -6,15 +6,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/curve"
 	"consilium/node/job"
-	"consilium/node/study/proposal"
 )
 
 func (f *federation) awaitReport(i int, hash, text string) curve.Report {
@@ -59,55 +56,4 @@ func TestACopyThatHangsOrFailsKeepsNoHospitalOut(t *testing.T) {
 			t.Errorf("%s\nThe joint report is %s", r.Text(), joint)
 		}
 	}
-}
-
-func TestAnEarlierReleaseGetsNoConstantAndRefusesAlone(t *testing.T) {
-	t.Parallel()
-
-	synctest.Test(t, func(t *testing.T) {
-		const of080 = "constant = \"measured\"\n"
-		const key = of080 + "mean_output = 1\n"
-		const rest = "[[tensor]]\nname = 'w'\ndtype = 'F32'\n[[file]]\nname = 'a.py'\ntext = '''\nconstant = 1\n'''\n"
-		f := newFederation(t, 3)
-		propose := func(name, keys string) (string, error) {
-			text := fmt.Sprintf("name = %q\n[program]\nfile = 'p.toml'\n", name)
-			files := map[string][]byte{proposal.StudyFile: []byte(text), "p.toml": []byte(keys + rest)}
-			client := NewClient(f.Homes[0])
-			_, err := client.Propose(t.Context(), Wanted{Files: files, Draft: true})
-			files, _ = client.Files(t.Context(), name)
-			return string(files["p.toml"]), err
-		}
-
-		if got, err := propose("current", key); got != key+rest {
-			t.Errorf("among current members: %q, %v", got, err)
-		}
-
-		time.Sleep(time.Second)
-		f.end(2)
-		f.announce(0, 2, "0.8.0")
-		if got, err := propose("earlier", key); got != of080+rest {
-			t.Errorf("with a member of 0.8.0: %q, %v", got, err)
-		}
-		for keys, what := range map[string]string{
-			"corrections = ['raw_outcome']\n":      "the Poisson loss",
-			"method = 'fit'\n[loop]\nepochs = 2\n": "a script's own loader",
-			"corrections = ['training_step']\n":    "training_step",
-			"class_auc = true\n":                   "class_auc=True",
-			"missing = 'indicator'\n":              "missing=",
-			"scalers = [['age']]\n":                "consilium.StandardScaler",
-		} {
-			want := "H3 runs a version that does not know " + what
-			if _, err := propose("refused", keys); err == nil || !strings.Contains(err.Error(), want) {
-				t.Errorf("with a member of 0.8.0: got %v, want %q", err, want)
-			}
-		}
-
-		f.announce(0, 2, "0.7.0")
-		if got, err := propose("mixed", key); got != rest {
-			t.Errorf("with a member of 0.7.0: %q, %v", got, err)
-		}
-		if _, err := propose("alone", "alone = true\n"); err == nil || !strings.Contains(err.Error(), "does not know alone=True") {
-			t.Errorf("alone with a member of 0.7.0: %v", err)
-		}
-	})
 }

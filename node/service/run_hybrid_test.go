@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -33,27 +32,6 @@ func homesWithAKey(t *testing.T) *nodetest.Federation {
 		require.NoError(t, identity.KeepShare(homes.Homes[i], shares[i]))
 	}
 	return homes
-}
-
-func TestHybridIsRefusedWhileAMemberRunsAnEarlierRelease(t *testing.T) {
-	t.Parallel()
-
-	synctest.Test(t, func(t *testing.T) {
-		homes := homesWithAKey(t)
-		homes.Simulate()
-		f := startFederation(t, homes)
-		f.end(3)
-		f.announce(0, 3, "0.8.0")
-
-		for _, value := range []bool{true, false} { // that release cannot read either
-			text := fmt.Sprintf("scheme = \"paillier\"\nhybrid = %v\n%s", value, small)
-			_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: map[string][]byte{proposal.StudyFile: []byte(text)}})
-			if !strings.Contains(fmt.Sprint(err), "H4 runs a version that does not know hybrid") {
-				t.Errorf("hybrid = %v: got %v, want a refusal that names H4", value, err)
-			}
-		}
-		f.propose(0, "scheme = \"paillier\"\n"+small)
-	})
 }
 
 // The fourth member is a helper: it runs no program and deals nothing, but decrypts the sums of the others.

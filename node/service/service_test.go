@@ -101,7 +101,7 @@ func (f *federation) start(i int) {
 		s.writeResults = job.Place.Write
 	}
 	if f.older {
-		s.peers.computes = nil
+		s.peers.computes = map[study.Kind]int{study.Task: 3, study.Questions: 5, study.Program: 4}
 	}
 	if f.newer {
 		s.peers.computes = maps.Clone(s.peers.computes)

@@ -129,7 +129,7 @@ func (s *Service) continuesWithoutUs(study *proposal.Study) bool {
 	defer s.peers.presence.Unlock()
 	byComputation := map[int]int{}
 	for _, party := range view.Participants.And(view.Online).And(view.Incompatible).Parties() {
-		number := s.peers.presence.hellos[party].computes(study.Spec.Kind())
+		number := s.peers.presence.hellos[party].Computes[study.Spec.Kind()]
 		if byComputation[number]++; byComputation[number] >= needed {
 			return study.State() == proposal.Running
 		}

@@ -30,8 +30,8 @@ func (s *Service) describeNow(e *catalogue.Entry, l Listed, c condition.Conditio
 		if warning, retraces := s.retracing.Load(study.ID); retraces && (c.Paused != nil || len(c.LeftOut) > 0) {
 			now = addSentence(now, warning.(string))
 		}
-		if unreadable := describeUnreadable(s.hospital, study); unreadable != "" {
-			now = addSentence(now, unreadable)
+		if outdated := s.peers.describeOutdated(study); outdated != "" {
+			now = addSentence(now, outdated)
 		}
 	}
 	if l.Deleted {

@@ -12,18 +12,19 @@ const (
 	QuestionsOnShares Kind = "questions on shares" // with reveal
 )
 
-// Computations numbers the messages that hospitals exchange in each kind of study. Raise the number when a release changes them.
-// Hospitals with different numbers do not compute a study of that kind together.
+// Computations numbers what hospitals exchange in each kind of study. Hospitals with different numbers do not compute a study of that kind
+// together. Raise the number whenever a study, a pack or a message gains something that the last release cannot read.
 var Computations = map[Kind]int{
-	Task:              3, // since 0.5.0
-	Questions:         5, // since 0.5.0
-	Program:           4, // since 0.5.0
-	TaskOnShares:      2, // since 0.2.0
-	QuestionsOnShares: 5, // since 0.5.0
+	Task:              6,
+	Questions:         6,
+	Program:           6,
+	TaskOnShares:      6,
+	QuestionsOnShares: 6,
 }
 
-// FirstComputation is the number of every kind in release 0.1.0, which does not announce its numbers.
-const FirstComputation = 1
+// ComputedSince is the first release with all these numbers. Members announce their numbers when they connect, so it serves only to name
+// an older one that may be offline.
+const ComputedSince = "0.18.0"
 
 // Kind returns the kind of study, which follows from the keys that it sets. What differs between the kinds is in kind.go and in
 // node/job.
@@ -50,5 +51,8 @@ func (s *Study) SharesRecords() bool {
 	return s.Kind() == TaskOnShares || s.Asks() && s.Questions().SharesRecords()
 }
 
-// Computation returns the number of the messages that hospitals exchange in this study.
-func (s *Study) Computation() int { return Computations[s.Kind()] }
+// Computation returns this release's number for the kind.
+func (k Kind) Computation() int { return Computations[k] }
+
+// IsFromEarlierRelease reports whether a stored study was written under a lower number than this release's, or under none.
+func (s *Study) IsFromEarlierRelease() bool { return s.Computation < s.Kind().Computation() }

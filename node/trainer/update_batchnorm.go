@@ -7,13 +7,13 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/words"
 	"consilium/model/batchnorm"
 	"consilium/model/curve"
-	"consilium/node/feature"
 	"consilium/protocol"
 )
 
@@ -51,7 +51,7 @@ func (t *Trainer) warnOfOldControl(r logFields) {
 		return
 	}
 	text := ""
-	if !feature.NormControl.In(r.Library) {
+	if strings.HasPrefix(r.Library, "0.16.") {
 		text = "The Python library is older than 0.17.0, so its BatchNorm is more likely to oscillate. Install this node's library where " +
 			"the program runs."
 	}

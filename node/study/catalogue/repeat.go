@@ -39,17 +39,16 @@ func (e *Entry) Answers(r Request) bool {
 	return e.Study.Approved().Has(e.Self)
 }
 
-// WasWrittenAs reports whether the study's file is the written one, apart from the defaults that a node adds. unreadable are those that a
-// node may have withheld for the sake of older members.
-func (e *Entry) WasWrittenAs(written []byte, unreadable newstudy.Keys) bool {
+// WasWrittenAs reports whether the study's file is the written one, apart from the defaults that a node adds.
+func (e *Entry) WasWrittenAs(written []byte) bool {
 	stored := e.Study.Proposal.Files[proposal.StudyFile]
 	isProposalOf := func(text []byte) bool { return defaults.IsProposalOf(stored, text) }
-	return isProposalOf(written) || slices.ContainsFunc(e.completions(written, unreadable), isProposalOf)
+	return isProposalOf(written) || slices.ContainsFunc(e.completions(written), isProposalOf)
 }
 
 // completions returns the texts that a node may have made of a private program's study file under the entry's roster. Only these have
 // defaults below their first lines.
-func (e *Entry) completions(written []byte, unreadable newstudy.Keys) (texts [][]byte) {
+func (e *Entry) completions(written []byte) (texts [][]byte) {
 	if stored := e.Study.Spec; stored.Privacy == nil || stored.Kind() != study.Program {
 		return nil
 	}
@@ -60,11 +59,9 @@ func (e *Entry) completions(written []byte, unreadable newstudy.Keys) (texts [][
 	if err != nil {
 		return nil
 	}
-	for _, without := range slices.Compact([]newstudy.Keys{{}, unreadable}) {
-		versions, _ := newstudy.Versions(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds(), Without: without}, read)
-		for _, version := range versions {
-			texts = append(texts, version.Text())
-		}
+	versions, _ := newstudy.Versions(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds()}, read)
+	for _, version := range versions {
+		texts = append(texts, version.Text())
 	}
 	return texts
 }

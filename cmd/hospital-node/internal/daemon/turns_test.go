@@ -8,7 +8,6 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/service"
-	"consilium/node/simhost"
 	"consilium/node/study/proposal"
 )
 
@@ -75,20 +74,5 @@ func TestAStudyEndsIfAnApproverNeverBegins(t *testing.T) {
 		require.NoError(t, f.members[0].isIn("turns", proposal.Running, "waiting for H3"))
 
 		f.until(func() error { return f.members[0].isIn("turns", proposal.Over, "ot all hospitals were connected") })
-	})
-}
-
-func TestBesideAnEarlierReleaseAStudyStartsOnlyWithAll(t *testing.T) {
-	long.SkipIfShort(t)
-
-	simulate(t, 4, func(t *testing.T, f *federation) {
-		current := f.network.Host
-		f.network.Host = simhost.Maker(f.lines, 100*simhost.Mbps, "hospital-node/0.9.0")
-		f.members[2].restart()
-		f.network.Host = current
-
-		f.agreeWithoutLast("turns", question)
-		swap(f.members[2], f.members[3])
-		require.NoError(t, f.members[0].isIn("turns", proposal.Waiting, "starts when H3 is connected"))
 	})
 }

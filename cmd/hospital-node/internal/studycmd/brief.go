@@ -29,7 +29,7 @@ func approvalText(a *cli.App, shown *service.Shown) string {
 	}
 
 	text := shown.Provenance.Short
-	if a.Verbose || text == "" { // a node of release 0.14.0 has no short form
+	if a.Verbose {
 		text = shown.Text
 	}
 	return strings.Replace(text, render(shown.Implausible), render(remarksOnTable(a, shown.Implausible)), 1)

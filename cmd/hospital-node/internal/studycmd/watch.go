@@ -250,7 +250,7 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 
 	// The awaited hospitals are named only if the round is slow. A wait for one that is known to be offline counts as slow after a
 	// second already.
-	activity := activityOf(l)
+	activity := *cmp.Or(l.Activity, &health.Activity{Code: health.Otherwise})
 	inRound := activity.Code == health.InRound
 	waited := now.Sub(w.since)
 	slow := len(activity.Waiting) > 0 && (waited >= slowRound || awaitsOffline(l, activity.Waiting) && waited >= time.Second)
@@ -301,24 +301,6 @@ func (w *watcher) showLag(l *service.Listed) {
 		}
 	}
 	w.leftOut = l.LeftOut
-}
-
-// activityOf returns what an open study does. A node of a release up to 0.9.0, which may still run after an upgrade, says that only in a
-// sentence of the form "Round …, waiting for NAMES. …".
-func activityOf(l *service.Listed) health.Activity {
-	if l.Activity != nil {
-		return *l.Activity
-	}
-	if !strings.HasPrefix(l.Now, "Round ") {
-		return health.Activity{Code: health.Otherwise}
-	}
-
-	activity := health.Activity{Code: health.InRound}
-	first, _, _ := strings.Cut(strings.TrimSuffix(l.Now, "."), ". ")
-	if _, names, waits := strings.Cut(first, ", waiting for "); waits {
-		activity.Waiting = strings.Split(strings.ToLower(strings.Replace(names, " and ", ", ", 1)), ", ")
-	}
-	return activity
 }
 
 // awaitsOffline reports whether one of the awaited hospitals is not connected.
