@@ -66,7 +66,9 @@ func (q *questions) exactNetwork() analysis.Together {
 		return nil
 	}
 
-	options := []nnetcall.Option{{Name: "decay", Value: "1"}, {Name: "missing", Value: `"typical"`}, {Name: "optimiser", Value: `"lbfgs"`}}
+	options := []nnetcall.Option{
+		{Name: "decay", Value: "1"}, {Name: "missing", Value: `"typical"`}, {Name: "optimiser", Value: `"carried-lbfgs"`},
+	}
 	if call.Has("hidden") {
 		options = append(options, nnetcall.Option{Name: "hidden", Value: call.Option("hidden")})
 	}

@@ -154,16 +154,14 @@ func TestAFaultOnSharesHasOneNumbering(t *testing.T) {
 }
 
 // settling returns the manifest of a regression that needs about ten of its 300 rounds, with one fault.
-func settling(t *testing.T, fault string) string { return settlingBy(t, "lbfgs", fault) }
-
-func settlingBy(t *testing.T, optimiser, fault string) string {
-	return strings.Replace(trainings(t, fault)["nnet"], "hidden = 2, rounds = 5", "optimiser = '"+optimiser+"'", 1)
+func settling(t *testing.T, fault string) string {
+	return strings.Replace(trainings(t, fault)["nnet"], "hidden = 2, rounds = 5", "optimiser = 'carried-lbfgs'", 1)
 }
 
 func TestCarriedLBFGSGoesOnWithoutAHospitalFromTheFirstGradient(t *testing.T) {
 	long.SkipIfShort(t)
 
-	manifest := settlingBy(t, "carried-lbfgs", "kill:2@train1")
+	manifest := settling(t, "kill:2@train1")
 	text := sweepInto(t, "", write(t, "away = 0\nruns = 1\n"+manifest, nil)).Text()
 	if text = strings.Join(strings.Fields(text), " "); !strings.Contains(text, "1 of 1") || !strings.Contains(text, "away for too long") {
 		t.Errorf("want a finished run with a warning:\n%s", text)
@@ -195,15 +193,9 @@ func TestAFaultAfterAnEarlyEndIsAcceptedAndPointedOut(t *testing.T) {
 func TestAHospitalMayBeLostAroundAnEarlyEnd(t *testing.T) {
 	long.SkipIfShort(t)
 
-	for _, optimiser := range []string{"lbfgs", "carried-lbfgs"} {
-		t.Run(optimiser, func(t *testing.T) { checkLossesAroundTheEnd(t, optimiser) })
-	}
-}
-
-func checkLossesAroundTheEnd(t *testing.T, optimiser string) {
 	sums := func(fault string) []float64 {
 		dir := t.TempDir()
-		manifest := "away = 0\nruns = 1\n" + settlingBy(t, optimiser, fault)
+		manifest := "away = 0\nruns = 1\n" + settling(t, fault)
 		if text := sweepInto(t, dir, write(t, manifest, nil)).Text(); !strings.Contains(text, "1 of 1") {
 			t.Errorf("%s: the run has not finished:\n%s", fault, text)
 		}

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 
@@ -12,6 +13,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/base/workdir"
+	"consilium/model/nnetcall"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/testnet/input"
@@ -69,6 +71,12 @@ func (m *Manifest) seedsNetworks() bool { return m.timedKey() != "" && !m.isSave
 func (e *experiment) withSeed(seed uint64) Manifest {
 	m := e.Manifest
 	m.Study.Seed = seed
+	if e.savedBy(e.file) == "" { // the option split decides on the test patients, and a saved run must have it
+		m.Study.Analysis = maps.Clone(m.Study.Analysis)
+		for title, text := range m.Study.Analysis {
+			m.Study.Analysis[title] = nnetcall.With(text, nnetcall.Defaults(text, m.Study.Privacy != nil, m.Study.Reveal != "")...)
+		}
+	}
 	if m.seedsNetworks() {
 		m.Study.Analysis = seedingOf(e.savedBy(e.file)).Networks(m.Study.Analysis, seed)
 	}

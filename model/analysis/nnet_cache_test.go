@@ -36,7 +36,7 @@ func TestACacheChangesNoResult(t *testing.T) {
 	tables := hospitalsWithGaps()
 	for _, calls := range [][]string{
 		{`nnet(died ~ age + sex, hidden = 2, rounds = 12, best = "loss")`},
-		{`nnet(died ~ age + sex, hidden = 2, rounds = 12, missing = "mean")`},
+		{`nnet(died ~ age + sex, hidden = 2, rounds = 12, missing = "typical")`},
 		{"nnet(bmi ~ age, hidden = c(2, 2), rounds = 12, rate = 0.1, test = 0)"},
 		{"nnet(bmi ~ age + smoker, rounds = 12, epochs = 2)"},
 		{"nnet(Surv(days, died) ~ age, hidden = 2, rounds = 12)"},
@@ -79,7 +79,7 @@ func TestACacheChangesNoResult(t *testing.T) {
 // Trainings with other partners begin at the same weights, but standardise the same rows differently.
 func TestConcurrentTrainingsShareACache(t *testing.T) {
 	tables := hospitalsWithGaps()
-	plain := carrying(t, `nnet(bmi ~ age, hidden = 2, rounds = 3, missing = "mean")`)
+	plain := carrying(t, `nnet(bmi ~ age, hidden = 2, rounds = 3, missing = "typical")`)
 	cached := plain.Cached(tables...)
 
 	var trainings sync.WaitGroup

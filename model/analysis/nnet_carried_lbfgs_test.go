@@ -302,12 +302,12 @@ func TestCarriedLBFGSStandardisesInOneSum(t *testing.T) {
 
 	for arguments, saved := range map[string]int{
 		`ill ~ a + b, missing = "typical", simplify = TRUE, hidden = 2`: 1,
-		`y ~ a + b, missing = "mean"`:                                   1,
+		`y ~ a + b, missing = "typical"`:                                1,
 		"ill ~ a*b":                                                     1,
 		"ill ~ a + d":                                                   0, // whose range is too wide
 		"ill ~ a + e":                                                   0, // which is constant
 	} {
-		_, want, before := untilFirstGradient(t, arguments+`, optimiser = "lbfgs"`, tables)
+		_, want, before := untilFirstGradient(t, arguments, tables)
 		all, got, after := untilFirstGradient(t, arguments+carriedLBFGS, tables)
 		if models, spare := all.Networks(got); before-after != saved || models == nil || spare != 1 {
 			t.Errorf("%s: %d sums instead of %d, and %d may miss the first gradient; want %d fewer, and 1", arguments, after, before, spare, saved)

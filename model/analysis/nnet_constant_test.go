@@ -49,7 +49,8 @@ func TestANetworkIsComparedWithAConstant(t *testing.T) {
 }
 
 func TestAnOverfittedNetworkIsNotToldToChangeItsRate(t *testing.T) {
-	const call = `nnet(died ~ age + marker + twin + lactate, hidden = 12, decay = 0.001, rounds = 150, best = "last", optimiser = "lbfgs")`
+	const call = `nnet(died ~ age + marker + twin + lactate, hidden = 12, decay = 0.001, rounds = 150, best = "last", ` +
+		`optimiser = "carried-lbfgs")`
 	a, _ := trainAndReport(t, call, true, similarHospitals(1, 600, 1.2, 0.3))
 	if !strings.Contains(a.Note, "probably overfitted") || strings.Contains(a.Note, " rate") {
 		t.Errorf("want advice on overfitting, and none on the rate: %s", a.Note)

@@ -14,7 +14,6 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/fitted"
 	"consilium/model/formula"
 	"consilium/model/na"
 	"consilium/model/table"
@@ -58,15 +57,13 @@ func eraseFrom(column []float64, row int) {
 	}
 }
 
-const imputingCall = "nnet(died ~ age + log(crp) + `ASA class`, hidden = 3, decay = 1, rounds = 25, best = 'last', missing = 'mean')"
+const imputingCall = "nnet(died ~ age + log(crp) + `ASA class`, hidden = 3, decay = 1, rounds = 25, best = 'last', missing = 'typical')"
 
-func TestMeanImputationEqualsPyTorch(t *testing.T) { compareImputationWithPyTorch(t, na.Mean) }
-
-func compareImputationWithPyTorch(t *testing.T, missing string) {
+func TestTypicalValuesEqualPyTorch(t *testing.T) {
 	python := long.Torch(t)
 	tables := clinicTables(0.2)
 	eraseFrom(tables[3].Columns["crp"], 0)
-	q := question(t, strings.Replace(imputingCall, na.Mean, missing, 1), Context{Dictionary: clinic})
+	q := question(t, imputingCall, Context{Dictionary: clinic})
 	a := ask(t, q, tables)[0]
 
 	given := map[string][]Number{}
@@ -86,7 +83,7 @@ func compareImputationWithPyTorch(t *testing.T, missing string) {
 
 	input, err := json.Marshal(given)
 	require.NoError(t, err)
-	cmd := exec.Command(python, "testdata/imputation.py", missing)
+	cmd := exec.Command(python, "testdata/imputation.py")
 	cmd.Stdin = bytes.NewReader(input)
 	cmd.Stderr = t.Output()
 	output, err := cmd.Output()
@@ -101,38 +98,6 @@ func requireClose(t *testing.T, got, want []float64) {
 	t.Helper()
 	if !slices.EqualFunc(got, want, func(a, b float64) bool { return math.Abs(a-b) <= 1e-8 }) {
 		t.Fatalf("got %v, want %v", got, want)
-	}
-}
-
-func TestMeanImputationEqualsATableFilledBeforehand(t *testing.T) {
-	tables := clinicTables(0.2)
-	filled := clinicTables(0.2)
-	var observed []float64
-	for _, rows := range tables {
-		for i, x := range rows.Columns["crp"] {
-			if !math.IsNaN(x) && !rows.HeldBack[i] && !math.IsNaN(rows.Columns["age"][i]) {
-				observed = append(observed, x)
-			}
-		}
-	}
-	for _, rows := range filled {
-		for i, x := range rows.Columns["crp"] {
-			if math.IsNaN(x) {
-				rows.Columns["crp"][i] = num.Sum(observed) / float64(len(observed))
-			}
-		}
-	}
-
-	for _, outcome := range []string{"age", "I(age > 55)", "cut(age, c(0, 50, 60, 110))", "Surv(age, died)"} {
-		call := "nnet(" + outcome + " ~ crp, hidden = 2, rounds = 8, optimiser = 'momentum'"
-		text, err := askClinic(t, call+", missing = 'mean')", tables).Model.Text()
-		require.NoError(t, err)
-		got, err := fitted.Read(text)
-		require.NoError(t, err)
-
-		want := askClinic(t, call+")", filled).Model
-		requireClose(t, got.Network.Weights, want.Network.Weights)
-		requireClose(t, got.Predict(tables[0]), want.Predict(filled[0]))
 	}
 }
 
@@ -155,7 +120,7 @@ func TestOnlyGapsInTheInputsAreImputed(t *testing.T) {
 	}
 
 	for _, term := range []string{"I(age/10)", "I(age > 55)", "cut(age, c(0, 55, 110))", "ns(age, knots = 55, Boundary.knots = c(0, 110))"} {
-		q := question(t, "nnet(died ~ "+term+", rounds = 2, missing = 'mean')", Context{Dictionary: clinic, Exact: true})
+		q := question(t, "nnet(died ~ "+term+", rounds = 2, missing = 'typical')", Context{Dictionary: clinic, Exact: true})
 		if a := ask(t, q, tables)[0]; a.Refused != "" || a.Rows.Used != 238 {
 			t.Errorf("%s: got %v (%s), want 238 patients", term, a.Rows, a.Refused)
 		}
@@ -214,7 +179,7 @@ func TestMeansThatCouldBeSubtractedAreRefused(t *testing.T) {
 		{formula: "died ~ age", want: "reveal", context: Context{Coefficients: true, Closed: true}},
 	} {
 		c.context.Dictionary = d
-		if _, err := Ask("nnet("+c.formula+", missing = 'mean')", c.context); !strings.Contains(fmt.Sprint(err), c.want) {
+		if _, err := Ask("nnet("+c.formula+", missing = 'typical')", c.context); !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s: got %v, want a refusal with %q", c.formula, err, c.want)
 		}
 	}
@@ -225,27 +190,10 @@ func TestEachInputsPatientsAreRemembered(t *testing.T) {
 	eraseFrom(rows.Columns["crp"], 59)
 
 	got := map[string]int{}
-	for _, u := range (Together{question(t, "nnet(died ~ age + I(crp/10), missing = 'mean')", Context{Dictionary: clinic})}).Used(rows)[0] {
+	for _, u := range (Together{question(t, "nnet(died ~ age + I(crp/10), missing = 'typical')", Context{Dictionary: clinic})}).Used(rows)[0] {
 		got[u.Condition] = len(u.Patients)
 	}
 	if want := "map[:60 age is recorded:60 crp is recorded:59 died is recorded:60]"; fmt.Sprint(got) != want {
 		t.Errorf("got %v, want %s", got, want)
-	}
-}
-
-// The rules do not count the patients with a gap, and the manual says so. The first gradient of a logistic regression gives
-// Σ (age − mean) over the dead who have an age. Ages are whole numbers and the mean is not, so it also gives their number.
-func TestAGradientRevealsTheOutcomeOfTheOnlyPatientWithAGap(t *testing.T) {
-	for _, died := range []float64{0, 1} {
-		tables := clinicTables(0)
-		tables[0].Columns["age"][0] = math.NaN()
-		tables[0].Columns["died"][0] = died
-		a := askClinic(t, "nnet(died ~ age, rate = 1, rounds = 1, test = 0, missing = 'mean')", tables)
-
-		n := a.Network
-		ages := n.Weights[1]*240*n.SD[0] + float64(a.Glance["nevent.observed"])*n.Mean[0]
-		if survived := math.Abs(ages-math.Round(ages)) < 1e-4; survived != (died == 0) {
-			t.Errorf("died = %v, but the ages of the dead add up to %v", died, ages)
-		}
 	}
 }

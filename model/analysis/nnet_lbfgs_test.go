@@ -29,9 +29,9 @@ func unequalHospitals() []*table.Table {
 	return riskTables(1, 1200, 1, []float64{0.6, 0.25, 0.1, 0.05}, []float64{0.05, 0.2, 0.4, 0.6})
 }
 
+// lbfgsQuestion returns a network of a study with carry = false, in which Adam takes over during an absence.
 func lbfgsQuestion(t *testing.T, arguments string, d *table.Dictionary) Together {
-	c := Context{Dictionary: d, Exact: true, Carry: true}
-	return Together{question(t, "nnet("+arguments+`, optimiser = "lbfgs")`, c)}
+	return Together{question(t, "nnet("+arguments+`, optimiser = "carried-lbfgs")`, Context{Dictionary: d, Exact: true})}
 }
 
 func predictPooled(m *fitted.Model, tables []*table.Table) (predictions []float64) {
@@ -134,9 +134,9 @@ func TestAdamStepsFromAnAbsenceUntilTheTenthFullSum(t *testing.T) {
 }
 
 func TestPatienceOutlastsAnEarlyAbsence(t *testing.T) {
-	const call = `nnet(died ~ age + sex, hidden = 2, rounds = 60, patience = 3, optimiser = "lbfgs")`
+	const call = `nnet(died ~ age + sex, hidden = 2, rounds = 60, patience = 3, optimiser = "carried-lbfgs")`
 	for leaves, want := range map[int]bool{never: true, 2: false} {
-		all, known := trainUntil(t, call, true, leaves, never)
+		all, known := trainUntil(t, call, false, leaves, never)
 		if got := all.Trainings(known)[0].StoppedEarly; got != want || hasSearch(known) {
 			t.Errorf("with a loss in round %d, stopped early is %v, want %v and no pairs", leaves, got, want)
 		}
@@ -217,29 +217,9 @@ func TestLBFGSHasTheSameBits(t *testing.T) {
 			}
 		}
 
-		if got, want := fmt.Sprintf("%.8x", digest.Sum(nil)), "b8d184c07a9b480f"; got != want {
+		if got, want := fmt.Sprintf("%.8x", digest.Sum(nil)), "5a76eb2e4a4b7552"; got != want {
 			t.Errorf("restarts %v: the states have the hash %s, want %s", restarts, got, want)
 		}
-	}
-}
-
-func TestARegressionThatStartsAtItsOptimumHasAResult(t *testing.T) {
-	tables := unequalHospitals()
-	for _, rows := range tables {
-		for i := range rows.Rows {
-			rows.Columns["sex"][i] = float64(i % 2)
-			rows.Columns["died"][i] = float64(i / 2 % 2)
-		}
-	}
-
-	all := lbfgsQuestion(t, "died ~ sex, test = 0", riskFactors)
-	known := learn(t, all, tables)
-	a := all.Answer(known)[0]
-	if r, trained := all.Trainings(known)[0].Report(); !trained || r.Round() != 1 || a.Glance["nobs"] != 1200 {
-		t.Fatalf("%d rounds on %v patients, want 1 on 1200. %s", r.Round(), a.Glance["nobs"], a.Refused)
-	}
-	if risk := a.Model.Predict(tables[0])[0]; !(math.Abs(risk-0.5) <= 1e-9) {
-		t.Errorf("the risk is %v, want 0.5", risk)
 	}
 }
 
@@ -258,7 +238,7 @@ func TestTheAdviceForLBFGSNamesNoRate(t *testing.T) {
 		}
 	}
 
-	all, known := trainUntil(t, `nnet(died ~ age, rounds = 5, test = 0, optimiser = "lbfgs")`, false, 3, never)
+	all, known := trainUntil(t, `nnet(died ~ age, rounds = 5, test = 0, optimiser = "carried-lbfgs")`, false, 3, never)
 	if got, want := all.Answer(known)[0].Note, "missing from 3 of them"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want it to contain %q", got, want)
 	}

@@ -118,7 +118,7 @@ func TestAColumnForADeterminedLevelWouldRevealAReplacedRow(t *testing.T) {
 	}
 
 	// Without that column, the gradients are those of a table in which nobody stands out.
-	call := tolerating(model + ", rounds = 3, optimiser = 'lbfgs'" + mergedStages)
+	call := tolerating(model + ", rounds = 3, optimiser = 'carried-lbfgs'" + mergedStages)
 	got := trainSmokers(t, call, replaced, undisturbed)
 	want := trainSmokers(t, call, withSharedLevel(2), undisturbed)
 	requireClose(t, slices.Concat(got.steps...), slices.Concat(want.steps...))

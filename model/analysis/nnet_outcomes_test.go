@@ -216,7 +216,7 @@ func TestNetworkOptionsAreChecked(t *testing.T) {
 		text, want string
 		context    Context
 	}{
-		{`nnet(died ~ age, optimizer = "newton")`, "adam, lbfgs or carried-lbfgs", Context{Dictionary: ward}},
+		{`nnet(died ~ age, optimizer = "newton")`, "adam or carried-lbfgs", Context{Dictionary: ward}},
 		{`nnet(died ~ age, best = "mse")`, "loss, accuracy or last", Context{Dictionary: ward}},
 		{`nnet(died ~ age, patience = 5, test = 0)`, "need test patients", Context{Dictionary: ward}},
 		{`nnet(pain ~ age, epochs = 5, optimiser = "adam")`, "local steps are plain", Context{Dictionary: ward}},

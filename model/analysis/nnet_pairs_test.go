@@ -20,19 +20,19 @@ import (
 // that docs/design/leaks.md states.
 
 func outcomeCall(arguments string) string {
-	return "nnet(" + arguments + ", decay = 1, missing = 'typical', simplify = TRUE, optimiser = 'lbfgs')"
+	return "nnet(" + arguments + ", decay = 1, missing = 'typical', simplify = TRUE, optimiser = 'carried-lbfgs')"
 }
 
-// outcomeCallWithMeans is the call for members that run release 0.10.0.
-func outcomeCallWithMeans(arguments string) string {
-	return "nnet(" + arguments + ", decay = 1, missing = 'mean')"
+// fromZero is a call whose regression begins with one risk for all, so that its first gradient is easy to solve.
+func fromZero(arguments string) string {
+	return "nnet(" + arguments + ", decay = 1, missing = 'typical', simplify = TRUE)"
 }
 
 // trainWithout is trainSmokers with the last hospital away in one round, or in none for 0. It also returns what that hospital would have
 // added. The sums are in fixed point, and the trace names only the models of steps.
 func trainWithout(t *testing.T, call string, tables []*table.Table, missed int) (run trace, secret []float64) {
 	t.Helper()
-	all := Together{question(t, call, Context{Dictionary: smokersDictionary, Carry: true})}.Cached(tables...)
+	all := Together{question(t, call, Context{Dictionary: smokersDictionary})}.Cached(tables...)
 
 	known := Known{}
 	for all.Next(known) > 0 {
@@ -117,29 +117,16 @@ func TestTheGuardRecognisesOtherCallsForTheSameTraining(t *testing.T) {
 	}
 }
 
-// Only the first round, which needs all hospitals, is common to both optimisers.
-func TestAdamAndLBFGSPartAfterTheFirstRound(t *testing.T) {
-	for _, model := range []string{"died ~ age + stage", "died ~ age + stage, hidden = 8"} {
-		adam := trainWithAll(t, outcomeCallWithMeans(model), smokers(nil))
-		run, secret := trainWithout(t, outcomeCall(model), smokers(nil), 2)
-
-		miss := relativeMiss(gradientIn(num.Subtract(adam.steps[1], run.steps[1])), gradientIn(secret))
-		if !slices.Equal(adam.steps[0], run.steps[0]) || run.sharesModel(adam) || !(miss > 0.1) {
-			t.Errorf("%s: the second sums give the absentee's gradient within %.2g, want nothing in common but the first", model, miss)
-		}
-	}
-}
-
 func TestEquivalentRegressionsRevealAnAbsenteesGradientExactly(t *testing.T) {
 	tables := smokers(func(_, _ int, p patient) { p["dialysis"] = 0 })
-	run, secret := trainWithout(t, outcomeCall("died ~ age + pressure"), tables, 3)
+	run, secret := trainWithout(t, fromZero("died ~ age + pressure"), tables, 3)
 
 	for model, translate := range map[string]func(g []float64) []float64{
 		"died == 'no' ~ age + pressure":    func(g []float64) []float64 { return num.Multiple(-1, g) },
 		"died ~ age + pressure + dialysis": func(g []float64) []float64 { return g[:3] },
 		"died ~ pressure + age":            func(g []float64) []float64 { return []float64{g[0], g[2], g[1]} },
 	} {
-		other := trainWithAll(t, outcomeCall(model), tables)
+		other := trainWithAll(t, fromZero(model), tables)
 		estimate := num.Subtract(translate(gradientIn(other.steps[2])), gradientIn(run.steps[2]))
 		if miss := relativeMiss(estimate, gradientIn(secret)); run.sharesModel(other) || !(miss < 1e-9) {
 			t.Errorf("%s: the error is %.2g, want none, and no model that the guard recognises", model, miss)
@@ -180,8 +167,8 @@ func TestALateAbsenceRevealsAGradientAlmostExactly(t *testing.T) {
 // Both events are common, and so are their complements. No rule looks at the patients who have neither.
 func TestTwoEventsOfAnOutcomeRevealTheRowOfARareThird(t *testing.T) {
 	tables := withLonePatient(func(p patient) { p["smoking"] = 2 })
-	never := trainWithAll(t, outcomeCall("smoking == 'never' ~ age + pressure"), tables)
-	former := trainWithAll(t, outcomeCall("smoking == 'former' ~ age + pressure"), tables)
+	never := trainWithAll(t, fromZero("smoking == 'never' ~ age + pressure"), tables)
+	former := trainWithAll(t, fromZero("smoking == 'former' ~ age + pressure"), tables)
 
 	for column, name := range never.answer.Network.Columns {
 		got := never.total(column) - never.totalOfEvents(column) - former.totalOfEvents(column)
@@ -209,16 +196,15 @@ func TestSubtractingAColumnRevealsTheRowThatItHadExcluded(t *testing.T) {
 func TestTwoFillsRevealTheOutcomeOfThePatientWithAGap(t *testing.T) {
 	for _, died := range []float64{0, 1} {
 		tables := withLonePatient(func(p patient) { p["pressure"], p["died"] = math.NaN(), died })
-		typical := trainWithAll(t, outcomeCall("died ~ pressure"), tables)
+		typical := trainWithAll(t, fromZero("died ~ pressure"), tables)
 		fill := func(run trace) float64 { return run.answer.Model.Network.Columns[0].Mean }
 
 		// In another unit, the mean is rounded to another value.
-		for call, unit := range map[string]float64{outcomeCallWithMeans("died ~ pressure"): 1, outcomeCall("died ~ I(pressure/7.5)"): 7.5} {
-			other := trainWithAll(t, call, tables)
-			got := (unit*other.totalOfEvents(0) - typical.totalOfEvents(0)) / (unit*fill(other) - fill(typical))
-			if !(math.Abs(got-died) < 1e-6) {
-				t.Errorf("%s: the sums give the outcome %v, want %v", call, got, died)
-			}
+		const unit = 7.5
+		other := trainWithAll(t, fromZero("died ~ I(pressure/7.5)"), tables)
+		got := (unit*other.totalOfEvents(0) - typical.totalOfEvents(0)) / (unit*fill(other) - fill(typical))
+		if !(math.Abs(got-died) < 1e-6) {
+			t.Errorf("the sums give the outcome %v, want %v", got, died)
 		}
 	}
 }

@@ -183,7 +183,7 @@ func TestWhatCannotBeSimplifiedIsRefusedBeforeAnyGradient(t *testing.T) {
 
 func TestTheAdviceOnTooManyInputsPasses(t *testing.T) {
 	tables := fewForTraining(6)
-	refusal := trainSmokers(t, simplifying("stage ~ . - days, hidden = 8, optimiser = 'lbfgs'"), tables, undisturbed).answer.Refused
+	refusal := trainSmokers(t, simplifying("stage ~ . - days, hidden = 8, optimiser = 'carried-lbfgs'"), tables, undisturbed).answer.Refused
 	if a := trainSmokers(t, advisedCall(refusal), tables, undisturbed).answer; a.Model == nil {
 		t.Errorf("the advice in %q is refused: %s", refusal, a.Refused)
 	}
@@ -200,7 +200,7 @@ func TestASimplifiedNetworkRetracesTheCallThatItBecomes(t *testing.T) {
 		{smokers(nil), "dose + age, hidden = 40", "age, hidden = 21"},
 		{fewForTraining(6), "age + stage, hidden = 8", "age + stage"},
 	} {
-		for _, optimiser := range []string{"adam", "lbfgs"} {
+		for _, optimiser := range []string{"adam", "'carried-lbfgs'"} {
 			options := ", rounds = 20, decay = 1, missing = 'typical', optimiser = " + optimiser + ")"
 			got := trainSmokers(t, "nnet(died ~ "+c.asked+", simplify = TRUE"+options, c.tables, withRestarts)
 			requireSameTraining(t, got, trainSmokers(t, "nnet(died ~ "+c.becomes+options, c.tables, withAbsence))

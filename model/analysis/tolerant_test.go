@@ -80,7 +80,7 @@ func TestALevelForUnknownTextsWouldRevealARow(t *testing.T) {
 		t.Errorf("with a level for unknown texts the sums give the age %v, want 77", age)
 	}
 
-	call = tolerating("days ~ age + smoking + stage, rounds = 3, test = 0, optimiser = 'lbfgs'") // Adam would amplify rounding errors
+	call = tolerating("days ~ age + smoking + stage, rounds = 3, test = 0, optimiser = 'carried-lbfgs'") // Adam would amplify rounding errors
 	read := readTolerantly(t, withUnknown(na.Invalid(), na.Invalid()), smokersDictionary, reading.Tolerance{Outcome: []string{"days"}})
 	got := trainSmokers(t, call, read, undisturbed)
 	want := trainSmokers(t, call, withUnknown(0, 1), undisturbed) // whose patients really have the commonest levels
@@ -91,7 +91,7 @@ func TestALevelForUnknownTextsWouldRevealARow(t *testing.T) {
 func TestAWideRangeRevealsTheOutcomeOfAnOutlier(t *testing.T) {
 	const outlier, usual = 290, 3
 	guess := func(tables []*table.Table) bool {
-		run := trainWithAll(t, tolerating("died ~ pressure, decay = 1, optimiser = 'lbfgs'"), tables)
+		run := trainWithAll(t, tolerating("died ~ pressure, decay = 1"), tables)
 		return run.totalOfEvents(0)-usual*float64(run.answer.Glance["nevent.observed"]) > outlier/2
 	}
 
@@ -112,7 +112,7 @@ func TestAWideRangeRevealsTheOutcomeOfAnOutlier(t *testing.T) {
 func TestTheEndOfARangeWouldRevealAnOutcome(t *testing.T) {
 	const grid, end = 25, 99
 	remainder := func(tables []*table.Table) float64 {
-		run := trainWithAll(t, tolerating("died ~ days, decay = 1, optimiser = 'lbfgs'"), tables)
+		run := trainWithAll(t, tolerating("died ~ days, decay = 1"), tables)
 		return math.Mod(math.Round(run.totalOfEvents(0)), grid)
 	}
 
@@ -192,7 +192,7 @@ func TestTooFewTestPatientsLeaveATolerantNetworkUntested(t *testing.T) {
 		rows.HeldBack = append(make([]bool, 58), true, true)
 	}
 
-	for _, model := range []string{"died ~ age", "died ~ age, hidden = 2", "days ~ age, optimiser = 'lbfgs'", "Surv(days, died) ~ age"} {
+	for _, model := range []string{"died ~ age", "died ~ age, hidden = 2", "days ~ age, optimiser = 'carried-lbfgs'", "Surv(days, died) ~ age"} {
 		if a := trainSmokers(t, simplifying(model), tables, undisturbed).answer; !strings.Contains(a.Refused, "held back for testing") {
 			t.Errorf("%s without tolerant: got the refusal %q, want one for the test set", model, a.Refused)
 		}

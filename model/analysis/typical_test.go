@@ -14,8 +14,6 @@ import (
 	"consilium/model/table"
 )
 
-func TestTypicalValuesEqualPyTorch(t *testing.T) { compareImputationWithPyTorch(t, na.Typical) }
-
 // saved returns a model as predict reads it from its file.
 func saved(t *testing.T, a Answer) *fitted.Model {
 	t.Helper()
@@ -50,7 +48,7 @@ func TestTypicalValuesGiveTheSumsOfATableWithoutGaps(t *testing.T) {
 	})
 
 	for _, outcome := range []string{"died", "days", "cut(days, c(0, 10, 20, 99))", "Surv(days, died)"} {
-		for _, options := range []string{"hidden = 2", "optimiser = 'lbfgs'"} {
+		for _, options := range []string{"hidden = 2", "optimiser = 'carried-lbfgs'"} {
 			call := "nnet(" + outcome + " ~ age + stage, rounds = 4, " + options
 			got := trainSmokers(t, call+", missing = 'typical')", withGaps, undisturbed)
 			want := trainSmokers(t, call+")", filled, undisturbed)
@@ -65,14 +63,6 @@ func TestTypicalValuesGiveTheSumsOfATableWithoutGaps(t *testing.T) {
 	}
 }
 
-// The guard against differencing recognises a repeat only by identical models.
-func TestWithoutGapsTypicalValuesRetraceMeans(t *testing.T) {
-	const call = "nnet(died ~ age + stage, hidden = 2, rounds = 8, missing = "
-	typical := trainSmokers(t, call+"'typical')", smokers(nil), withAbsence)
-	mean := trainSmokers(t, call+"'mean')", smokers(nil), withAbsence)
-	requireSameTraining(t, typical, mean)
-}
-
 func TestASubtractedVariableCostsNoRowWhereGapsAreFilled(t *testing.T) {
 	tables := smokers(func(_, row int, p patient) { p["days"] = []float64{math.NaN(), na.Invalid(), na.OutOfRange()}[row%3] })
 	a := trainSmokers(t, simplifying("died ~ . - days"), tables, undisturbed).answer
@@ -81,27 +71,25 @@ func TestASubtractedVariableCostsNoRowWhereGapsAreFilled(t *testing.T) {
 	}
 }
 
-// The first gradient gives the total age of the dead. Recorded ages are whole, so only one multiple of an exact mean fits that total.
-func TestOnlyAMeanRevealsTheDeathsOfAHospitalWithoutAColumn(t *testing.T) {
+// The first gradient gives the total age of the dead. Recorded ages are whole, so only one multiple of an exact mean would fit that total.
+func TestATypicalValueHidesTheDeathsOfAHospitalWithoutAColumn(t *testing.T) {
 	tables := smokers(nil)
 	eraseFrom(tables[3].Columns["age"], 0)
 
-	for _, missing := range []string{na.Mean, na.Typical} {
-		run := trainSmokers(t, "nnet(died ~ age, rounds = 1, test = 0, missing = "+missing+")", tables, undisturbed)
-		n := run.answer.Network
-		total := float64(run.answer.Glance["nevent.observed"])*n.Mean[0] - run.steps[0][3]*n.SD[0]
+	run := trainSmokers(t, "nnet(died ~ age, rounds = 1, test = 0, missing = typical)", tables, undisturbed)
+	n := run.answer.Network
+	total := float64(run.answer.Glance["nevent.observed"])*n.Mean[0] - run.steps[0][3]*n.SD[0]
 
-		var possible []float64
-		for deaths := 0.0; deaths <= 60; deaths++ {
-			if rest := total - deaths*run.answer.Model.Network.Columns[0].Mean; math.Abs(rest-math.Round(rest)) < 1e-6 {
-				possible = append(possible, deaths)
-			}
+	var possible []float64
+	for deaths := 0.0; deaths <= 60; deaths++ {
+		if rest := total - deaths*run.answer.Model.Network.Columns[0].Mean; math.Abs(rest-math.Round(rest)) < 1e-6 {
+			possible = append(possible, deaths)
 		}
+	}
 
-		deaths := num.Sum(tables[3].Columns["died"])
-		if missing == na.Mean && !slices.Equal(possible, []float64{deaths}) || missing == na.Typical && len(possible) != 61 {
-			t.Errorf("missing = %s: %v have died, and the sums allow %v", missing, deaths, possible)
-		}
+	deaths := num.Sum(tables[3].Columns["died"])
+	if len(possible) != 61 {
+		t.Errorf("%v have died, and the sums allow %v", deaths, possible)
 	}
 }
 
@@ -135,23 +123,21 @@ func withLonePatient(edit func(patient)) []*table.Table {
 	})
 }
 
-// The products of age with a recorded value are whole, so only one multiple of an exact mean fits their sum.
-func TestOnlyAMeanRevealsTheRowWithAGap(t *testing.T) {
+// The products of age with a recorded value are whole, so only one multiple of an exact mean would fit their sum.
+func TestATypicalValueHidesTheRowWithAGap(t *testing.T) {
 	for _, input := range []string{"ever", "pressure"} {
 		tables := withLonePatient(func(p patient) { p[input] = math.NaN() })
-		for _, missing := range []string{na.Mean, na.Typical} {
-			run := trainSmokers(t, "nnet(days ~ "+input+" + age, rounds = 20, test = 0, missing = "+missing+")", tables, undisturbed)
-			total := crossProducts(t, run).At(0, 1)
+		run := trainSmokers(t, "nnet(days ~ "+input+" + age, rounds = 20, test = 0, missing = typical)", tables, undisturbed)
+		total := crossProducts(t, run).At(0, 1)
 
-			var possible []float64
-			for age := 30.0; age < 90; age++ {
-				if rest := total - age*run.answer.Model.Network.Columns[0].Mean; math.Abs(rest-math.Round(rest)) < 1e-4 {
-					possible = append(possible, age)
-				}
+		var possible []float64
+		for age := 30.0; age < 90; age++ {
+			if rest := total - age*run.answer.Model.Network.Columns[0].Mean; math.Abs(rest-math.Round(rest)) < 1e-4 {
+				possible = append(possible, age)
 			}
-			if missing == na.Mean && !slices.Equal(possible, []float64{77}) || missing == na.Typical && len(possible) != 60 {
-				t.Errorf("missing = %s: the patient without %s is 77, and the sums allow %v", missing, input, possible)
-			}
+		}
+		if len(possible) != 60 {
+			t.Errorf("the patient without %s is 77, and the sums allow %v", input, possible)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // Option asks that the repetitions of a row are drawn separately.
-var Option = nnetcall.Option{Name: "split", Value: `"rows"`}
+var Option = nnetcall.SplitRows
 
 // IsAskedBy reports whether a call has [Option].
 func IsAskedBy(call nnetcall.Call) bool { return call.Option(Option.Name) == "rows" }

@@ -21,7 +21,7 @@ func Write(model string, defaults, overrides []Option) string {
 			options = append(options, override)
 		}
 	}
-	return "nnet(" + model + list(options) + ")"
+	return "nnet(" + model + List(options) + ")"
 }
 
 // With returns a question with further options at the end of its call of nnet. Any other question stays as it is.
@@ -31,10 +31,11 @@ func With(question string, options ...Option) string {
 		return question
 	}
 	end := c.end()
-	return question[:end] + list(options) + question[end:]
+	return question[:end] + List(options) + question[end:]
 }
 
-func list(options []Option) (text string) {
+// List returns the options as they follow a formula, each after a comma.
+func List(options []Option) (text string) {
 	for _, option := range options {
 		text += ", " + option.String()
 	}

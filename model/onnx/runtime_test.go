@@ -200,7 +200,7 @@ func TestWardInAnotherRuntime(t *testing.T) {
 	rows := together(hospitals)
 	copy(rows.Columns["hba1c"], []float64{math.NaN(), na.OutOfRange()})
 	copy(rows.Columns["smoker"][2:], []float64{math.NaN(), na.Invalid()})
-	same(t, fit(t, d, hospitals, "nnet(readmitted ~ age + smoker + log(hba1c), hidden = 2, rounds = 5, missing = 'mean')"), rows)
+	same(t, fit(t, d, hospitals, "nnet(readmitted ~ age + smoker + log(hba1c), hidden = 2, rounds = 5, missing = 'typical')"), rows)
 	typical := fit(t, d, hospitals, "nnet(readmitted ~ age + smoker + hba1c, hidden = 2, rounds = 5, missing = 'typical')")
 	same(t, typical, rows)
 

@@ -35,7 +35,7 @@ func TestAStoppedTrainingKeepsNoPairsOfLBFGS(t *testing.T) {
 			})
 		}
 
-		const study = "tick = '20ms'\nsmallest_set = 4\n[analysis]\nOld = 'nnet(old ~ age, decay = 1, optimiser = \"lbfgs\")'\n"
+		const study = "tick = '20ms'\nsmallest_set = 4\n[analysis]\nOld = 'nnet(old ~ age, decay = 1, optimiser = \"carried-lbfgs\")'\n"
 		_, _, err := f.ask([]byte(askedDictionary), "net", study)
 		require.NoError(t, err)
 		f.answerAll("net", 1, 2, 3)

@@ -14,7 +14,7 @@ func TestABaselineTakesTheStepsOfAFederation(t *testing.T) {
 	require.NoError(t, err)
 
 	// With local steps, a hospital's share of the penalty depends on the count of all rows.
-	for _, options := range []string{`missing = "typical", simplify = TRUE, optimiser = "lbfgs"`, "local_steps = 3"} {
+	for _, options := range []string{`missing = "typical", simplify = TRUE, optimiser = "carried-lbfgs"`, "local_steps = 3"} {
 		call := "nnet(disease ~ age + chol + thalach, decay = 50, rounds = 4, " + options + ")"
 		q, err := analysis.Ask(call, analysis.Context{Dictionary: c.Dictionary})
 		require.NoError(t, err)

@@ -13,11 +13,10 @@ indicators = [torch.where(asa.isnan(), asa, (asa == level).double()) for level i
 x = torch.stack([given["age"], given["crp"].log(), *indicators], 1)
 train = torch.arange(len(x)) % 3 != 0
 fill = x[train].nanmean(0)
-if sys.argv[1] == "typical":
-    ages = given["age"][train & ~given["age"].isnan()]
-    unit = 10 ** ages.std(unbiased=False).log10().floor()
-    fill[0] = unit * (fill[0] / unit).round()
-    fill[2:] = asa[train & ~asa.isnan()].long().bincount().argmax() == torch.tensor([1, 2])
+ages = given["age"][train & ~given["age"].isnan()]
+unit = 10 ** ages.std(unbiased=False).log10().floor()
+fill[0] = unit * (fill[0] / unit).round()
+fill[2:] = asa[train & ~asa.isnan()].long().bincount().argmax() == torch.tensor([1, 2])
 x = torch.where(x.isnan(), fill, x)
 x = (x - x[train].mean(0)) / x[train].std(0, unbiased=False)
 

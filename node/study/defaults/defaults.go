@@ -55,6 +55,8 @@ const LargeModel = 1 << 18
 // keys are those of a study that decide on its defaults.
 type keys struct {
 	Scheme, Start      string
+	Reveal             string
+	Analysis           map[string]string
 	Packing, Colluders int
 	Rounds             int
 	Sliced             *bool

@@ -17,7 +17,9 @@ func defaultsToCarry(s *study.Study, f Federation) bool {
 		return false
 	}
 	if f.Carried != nil {
-		return *f.Carried
+		if carried := f.Carried(s); carried != nil {
+			return *carried
+		}
 	}
 	return f.Without.CarryByAll || AllCanCarry(s.Questions())
 }

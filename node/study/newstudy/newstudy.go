@@ -8,6 +8,7 @@ import (
 	"fmt"
 
 	"consilium/model/analysis"
+	"consilium/model/nnetcall"
 	"consilium/node/study"
 	"consilium/node/study/defaults"
 	"consilium/node/trainer/footprint"
@@ -17,8 +18,10 @@ import (
 // Federation is what the defaults depend on, besides the study.
 type Federation struct {
 	Thresholds protocol.Thresholds
-	Without    Keys  // that a member cannot read, or that a testnet does without
-	Carried    *bool // whether the training that the study repeats has carried gradients; nil if it repeats none
+	Without    Keys // that a member cannot read, or that a testnet does without
+
+	// Carried says whether the training that a study repeats has carried gradients, or returns nil if it repeats none. It may be nil.
+	Carried func(*study.Study) *bool
 }
 
 // Keys is a set of the defaults that can be withheld.
@@ -30,6 +33,7 @@ type Keys struct {
 	Stopping     bool
 	Carry        bool
 	CarryByAll   bool // the condition that all networks can carry; in 0.8.0 one was enough
+	CallOptions  bool // those of nnet
 	Masked       bool // the scheme of a federation that tolerates Byzantine members
 }
 
@@ -76,6 +80,11 @@ func Versions(s *study.Study, f Federation, read func(name string) ([]byte, erro
 
 // steps returns a study as it was written, and after each default that [Next] gives it. The scheme of [withMasked] comes last.
 func steps(s *study.Study, f Federation, read func(name string) ([]byte, error)) ([]*study.Study, error) {
+	s, err := withCallOptions(s, f, read)
+	if err != nil {
+		return nil, err
+	}
+
 	all := []*study.Study{s}
 	for range maxSteps {
 		text := Next(s, f)
@@ -86,7 +95,6 @@ func steps(s *study.Study, f Federation, read func(name string) ([]byte, error))
 			return all, nil
 		}
 
-		var err error
 		if s, err = study.Parse(text, read); err != nil {
 			return nil, err
 		}
@@ -141,6 +149,18 @@ func Context(c analysis.Context) analysis.Context {
 	c.StopForAll = true
 	c.Carry = true
 	return c
+}
+
+// Ask is [analysis.Ask] for a new question that is asked without a study. It gives a network its default options.
+func Ask(text string, c analysis.Context) (*analysis.Question, error) {
+	q, err := analysis.Ask(text, c) // so that a mistake is shown in the typed text
+	if err != nil {
+		return nil, err
+	}
+	if options := nnetcall.Defaults(text, c.Private, c.Coefficients); len(options) > 0 && q.Retired() == nil {
+		return analysis.Ask(nnetcall.With(text, options...), c)
+	}
+	return q, q.Retired()
 }
 
 // withPrivateDefaults returns the text of a private program's study with its clip, rate and scheme, or nil if it needs no change.

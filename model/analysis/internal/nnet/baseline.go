@@ -17,8 +17,12 @@ func (n Network) Baseline() Network {
 	return n
 }
 
-// trainBaseline returns the state after the last evaluation of a training on these tables, or nil if a sum is unusable.
+// trainBaseline returns the state after the last evaluation of a training on these tables, or nil if the method is retired or a
+// sum is unusable.
 func (n Network) trainBaseline(ctx context.Context, usable ...*table.Table) engine.State {
+	if n.Retired != nil {
+		return nil
+	}
 	n = n.Baseline().Cached(usable...)
 
 	state := engine.State{}

@@ -1,0 +1,21 @@
+package nnetcall
+
+import "slices"
+
+// SplitRows asks that the repetitions of a row are drawn for the test set separately.
+var SplitRows = Option{"split", `"rows"`}
+
+// Defaults returns the options that a question of a new study gets, if it is a network that allows and lacks them. They are written into
+// its text, because a stored call that lacks them keeps its meaning.
+func Defaults(question string, isPrivate, isOnShares bool) []Option {
+	c, isNetwork := Read(question)
+	if !isNetwork || isPrivate {
+		return nil
+	}
+
+	options := []Option{SplitRows}
+	if !isOnShares && c.Option("optimiser") != "carried-lbfgs" { // which implies both
+		options = append(options, Option{"redraw", "TRUE"}, Option{"fullest", "TRUE"})
+	}
+	return slices.DeleteFunc(options, func(o Option) bool { return c.Has(o.Name) })
+}
