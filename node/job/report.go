@@ -235,7 +235,7 @@ func (questions) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 	}
 
 	var err error
-	if r.Answers, err = Answers(j.Study, o.State); err != nil {
+	if r.Answers, err = j.keepAnswers(j.Study, o.State); err != nil {
 		return nil, err
 	}
 	r.Folder = j.Folder()

@@ -23,7 +23,9 @@ type step struct {
 }
 
 // steps run in this order.
-var steps = []step{}
+var steps = []step{
+	{"convert the files of a study", eachStudy(storeAnswersOf)},
+}
 
 // Home runs all steps under the lock of a home. Call it before the home is opened, and after a restore. It fails with [store.ErrInUse] if
 // another process has the lock, and leaves it to whoever opens the home to explain a folder that cannot be locked at all. A step that

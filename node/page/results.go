@@ -97,8 +97,8 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 		v.Contact = contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
 		hospitals := slices.DeleteFunc(hospitalsOf(facts), facts.Spec.Helps)
 		v.Hospitals = words.And(words.Names(hospitals))
-		// There are none of a study that stopped, or of an earlier version: people read the files.
-		if answers, err := p.service.Answers(facts.Spec, f.Path); err == nil && answers != nil {
+		// A study that stopped has none. If they are damaged, people read the files.
+		if answers, err := p.service.Answers(facts.Spec); err == nil && answers != nil {
 			v.Verdicts = verdictsOf(answers, trainings)
 			if v.Answers, err = p.answers(facts.Spec, answers, hospitals, f.Ended, trainings != nil); err != nil {
 				return err

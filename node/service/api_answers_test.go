@@ -14,7 +14,7 @@ func TestAStudyWithoutQuestionsIsAnsweredWithoutItsState(t *testing.T) {
 	require.NoError(t, err)
 
 	s := &Service{hospital: &node.Hospital{Home: t.TempDir()}}
-	if answers, err := s.Answers(spec, ""); answers != nil || err != nil {
+	if answers, err := s.Answers(spec); answers != nil || err != nil {
 		t.Errorf("got %v and %v, want no answers and no error", answers, err)
 	}
 }

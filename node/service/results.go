@@ -16,6 +16,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node/driver/attendance"
+	"consilium/node/migrate"
 	"consilium/node/results/resultdir"
 	"consilium/node/roster"
 	"consilium/node/streams"
@@ -34,8 +35,8 @@ const (
 	// A result whose failed attempts are further apart than this may be lost everywhere, and no longer holds up later ones of its name.
 	maxOrderedPause = 2 * time.Second
 
-	ResultFile = "result"            // in the folder of a study: the encoded result, as it is signed and served
-	AboutFile  = resultdir.AboutFile // in the folder of its results: an About
+	ResultFile = studyfiles.ResultFile // in the folder of a study
+	AboutFile  = resultdir.AboutFile   // in the folder of its results: an About
 )
 
 // About is the metadata in results/NAME that identifies the study.
@@ -59,7 +60,7 @@ func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, dat
 	}
 
 	about := aboutOf(p, of)
-	return s.folders.write(p, &about, func(folder string) (err error) {
+	err := s.folders.write(p, &about, func(folder string) (err error) {
 		if r.Ended == nil {
 			place := s.place()
 			place.Roster = of
@@ -72,6 +73,17 @@ func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, dat
 		}
 		return err
 	})
+	if err != nil {
+		return err
+	}
+
+	// A folder that was complete has not been written again, although the study's own folder may have been lost.
+	s.folders.Lock()
+	defer s.folders.Unlock()
+	if err := migrate.StoreAnswers(s.hospital.Home, p.Spec, resultsOf(s.hospital.Home, p)); err != nil {
+		s.hospital.Logger.Warn("store the answers of a study", "study", p.Name, "error", err)
+	}
+	return nil
 }
 
 // storeResult writes a result into the study's folder, unless the study was deleted while the result was on its way.

@@ -15,7 +15,8 @@ import (
 	"consilium/model/table"
 )
 
-// Answer is the result of one question, under R's names. Only the fields that the question gives are set.
+// Answer is the result of one question, under R's names. Only the fields that the question gives are set. Homes store it under the Go
+// names of its fields and of theirs: see [Store].
 type Answer struct {
 	Title    string `json:"title,omitempty"`
 	Question string `json:"question"`
@@ -25,7 +26,7 @@ type Answer struct {
 	Refused string `json:"refused,omitempty"`
 	// Note says what is missing from the answer, and why.
 	Note string `json:"note,omitempty"`
-	// NoteFacts is what this module's commands need to know of Note. It is not stored.
+	// NoteFacts is what this module's commands need to know of Note.
 	NoteFacts note.Facts `json:"-"`
 
 	// Model predicts the outcome of new patients. It is nil if the answer is no formula, and is kept in a file of its own.
@@ -67,6 +68,10 @@ type Answer struct {
 	OddsRatio      []Number   `json:"odds.ratio,omitempty"` // with its 95 % confidence interval
 	Fisher         *OddsRatio `json:"fisher,omitempty"`
 	MantelHaenszel *OddsRatio `json:"mantel.haenszel,omitempty"`
+
+	// These are set by [Load], so that [Answer.Protected] shows readers what they saw when the study finished.
+	forReaders   *Answer
+	isForReaders bool
 }
 
 // FollowUp is computed from the terms and their covariance.

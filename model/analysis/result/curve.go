@@ -183,7 +183,7 @@ func incidence(table []Period, causes int) (curves [][]Point) {
 
 // MedianOf returns the median survival time of one curve. With intervals, the curve is interpolated between its points.
 func MedianOf(strata string, curve []Point, intervals bool) Median {
-	if len(curve) > 0 && curve[0].accuracy.Step > 0 {
+	if len(curve) > 0 && curve[0].Accuracy.Step > 0 {
 		return interpolatedMedian(strata, curve)
 	}
 

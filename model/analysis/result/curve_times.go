@@ -58,9 +58,9 @@ func (a Answer) evaluate(curve []Point, time Number) Estimate {
 	}
 
 	var e Estimate
-	if next.accuracy.Step > 0 {
+	if next.Accuracy.Step > 0 {
 		e = interpolate(before, next, a.leaving(next), time, a.ConfType)
-		if next.accuracy.isProtected && mayDeferCensorings(curve[:i+1], time) {
+		if next.Accuracy.IsProtected && mayDeferCensorings(curve[:i+1], time) {
 			e.RiskLow = max(0, e.RiskLow-(MinCount-1))
 		}
 	} else {
@@ -79,7 +79,7 @@ func (a Answer) evaluate(curve []Point, time Number) Estimate {
 // were censored before. Fewer than MinCount censorings are shown as none, and counted in a later interval.
 func mayDeferCensorings(curve []Point, time Number) bool {
 	last := len(curve) - 1
-	if curve[last].accuracy.timesBefore(time) == 0 { // nobody has left this interval yet
+	if curve[last].Accuracy.timesBefore(time) == 0 { // nobody has left this interval yet
 		last--
 	}
 	return last >= 0 && curve[last].Censor == 0
@@ -132,7 +132,7 @@ func (a Answer) stepOrLine(before, next Point, time Number) Estimate {
 
 // leaving counts the patients of a group who were censored, or had an event of any cause, in the interval that ends at a point.
 func (a Answer) leaving(end Point) Count {
-	if exits := end.accuracy.tailExits; exits > 0 {
+	if exits := end.Accuracy.TailExits; exits > 0 {
 		return Count(exits)
 	}
 

@@ -7,7 +7,16 @@ import (
 
 // Protected returns the answer for readers. Counts below 5 are suppressed, with others from which they would follow. That protects
 // patients from readers, and not from the hospitals that took part, which have seen the totals.
+//
+// An answer that was stored keeps the view that was stored with it: two ways of suppressing could together reveal a small count.
 func (a Answer) Protected() Answer {
+	switch {
+	case a.isForReaders:
+		return a
+	case a.forReaders != nil:
+		return *a.forReaders
+	}
+
 	if a.Rows != nil {
 		rows := *a.Rows
 		rows.Hides = true

@@ -16,7 +16,7 @@ import (
 
 // withoutSmallSteps returns the answer with its curves estimated again from joined intervals, and with the medians of these curves.
 func (a Answer) withoutSmallSteps() Answer {
-	if len(a.Curve) > 0 && a.Curve[0].accuracy.isProtected {
+	if len(a.Curve) > 0 && a.Curve[0].Accuracy.IsProtected {
 		return a
 	}
 
@@ -46,7 +46,7 @@ func (a Answer) withoutSmallSteps() Answer {
 		hidesTail = hidesTail || slices.ContainsFunc(curve, func(p Point) bool { return p.Event == Small })
 		if causes == nil {
 			m := MedianOf(strata, curve, true)
-			if end := curve[len(curve)-1]; end.accuracy.isProtected && stated < eventsIn(table) && math.IsNaN(float64(m.Estimate)) && m.Bounds == (Bounds{}) {
+			if end := curve[len(curve)-1]; end.Accuracy.IsProtected && stated < eventsIn(table) && math.IsNaN(float64(m.Estimate)) && m.Bounds == (Bounds{}) {
 				m.Bounds = Bounds{end.Time, undefined} // later events may have taken the curve to one half
 			}
 			a.Median = append(a.Median, m)
@@ -94,8 +94,8 @@ func tableOf(curves []Point) (causes []string, table []Period) {
 	for _, p := range curves {
 		at := len(table)
 		if p.Cause == curves[0].Cause {
-			table = append(table, Period{Time: float64(p.Time), AtRisk: float64(p.Risk), Exposed: p.accuracy.exposed,
-				Ended: []float64{float64(p.Censor), float64(p.Event)}, Timing: p.accuracy.Timing})
+			table = append(table, Period{Time: float64(p.Time), AtRisk: float64(p.Risk), Exposed: p.Accuracy.Exposed,
+				Ended: []float64{float64(p.Censor), float64(p.Event)}, Timing: p.Accuracy.Timing})
 			if at == 0 && p.Cause != "" {
 				causes = []string{p.Cause}
 			}

@@ -44,7 +44,7 @@ func readersCurves(strata string, causes []string, all []Period, confType string
 	}
 
 	for i := range points {
-		points[i].accuracy.isProtected = true
+		points[i].Accuracy.IsProtected = true
 	}
 	return points, events
 }
@@ -157,11 +157,11 @@ func (t tail) addBounds(curves [][]Point) {
 	first := len(curves[0]) - len(t.periods)
 	free := 1. // the greatest share without any event when the tail begins
 	for _, curve := range curves {
-		free -= curve[first-1].accuracy.low
+		free -= curve[first-1].Accuracy.Low
 	}
 
 	for c, curve := range curves {
-		start := curve[first-1].accuracy
+		start := curve[first-1].Accuracy
 		for i, row := range t.periods {
 			p := &curve[first+i]
 			exits := math.Round(num.Sum(row.Ended))
@@ -175,9 +175,9 @@ func (t tail) addBounds(curves [][]Point) {
 				kept = max(left/(left+most), 1-most/atEnd)
 			}
 
-			low, high := start.low*kept, start.high
+			low, high := start.Low*kept, start.High
 			if p.Cause != "" {
-				low, high = start.low, min(1, start.high+free*(1-kept))
+				low, high = start.Low, min(1, start.High+free*(1-kept))
 			}
 
 			// The imputed events can be fewer and later than the true ones, so the standard error allows for the most that there can be.
@@ -188,9 +188,9 @@ func (t tail) addBounds(curves [][]Point) {
 			p.Event = t.hidden[c]
 			p.Censor = Withheld
 			p.Estimate = max(Number(low), min(Number(high), p.Estimate))
-			p.accuracy.low = low
-			p.accuracy.high = high
-			p.accuracy.tailExits = exits
+			p.Accuracy.Low = low
+			p.Accuracy.High = high
+			p.Accuracy.TailExits = exits
 			if p.Bounds = between(curve[first+i-1], *p, 1).bounds(); p.Bounds != (Bounds{}) {
 				p.ConfLow = min(p.ConfLow, p.Bounds[0])
 				p.ConfHigh = max(p.ConfHigh, p.Bounds[1])

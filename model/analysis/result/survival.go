@@ -16,7 +16,7 @@ type Point struct {
 	Start  Number `json:"-"`
 	Bounds Bounds `json:"-"`
 
-	accuracy accuracy
+	Accuracy accuracy `json:"-"`
 }
 
 // Median is the time by which half of a group had the event.

@@ -20,7 +20,7 @@ func (b Bounds) fields() boundFields {
 // MarshalJSON adds the start of the interval and the bounds, where the point has them.
 func (p Point) MarshalJSON() ([]byte, error) {
 	var start *Number
-	if p.accuracy.Step > 0 {
+	if p.Accuracy.Step > 0 {
 		start = &p.Start
 	}
 

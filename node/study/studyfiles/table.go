@@ -27,6 +27,9 @@ const (
 // Deletable lists the classes that `study delete` erases.
 var Deletable = []Class{Secret, Spent, Working, Result}
 
+// ResultFile has the final state of a study or why it was aborted, encoded as it is signed and served.
+const ResultFile = "result"
+
 // sharesFolder has the checkpoints of a training on secret shares. Unlike other folders, it is classified file by file.
 const sharesFolder = "shares"
 
@@ -50,7 +53,8 @@ var table = map[Class]*regexp.Regexp{
 		`trials-\d+`, // left by a `program check --study` that was killed
 	),
 	Result: anyOf(
-		`result`, // which members that were offline fetch
+		`result`,        // which members that were offline fetch
+		`answers\.json`, // from which the node serves the results
 		`data-folder`, `archives(-shown)?`, `changed-originals`, `held`, `scaler-digest`,
 		`state`, `known`, `result\.json`, `ended\.json`, `stopped\.json`,
 		`(own|own-\d+|fixed)\.safetensors`,

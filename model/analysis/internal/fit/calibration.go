@@ -93,6 +93,10 @@ const NoAUC = 0
 // AddAUCAndCalibration adds the area under the ROC curve, and how probabilities compare with what happened. As for survival curves,
 // bounds are given only where the figure cannot stand alone.
 func AddAUCAndCalibration(a *result.Answer, state engine.State) {
+	if state[keyBins] != nil {
+		AddBinnedScores(a, state[keyBins])
+		return
+	}
 	if len(state[KeyScoreGroups]) < ranking.LotLength {
 		if HasBegunRanking(state) && HasRanking(state) {
 			engine.AddNote(a, "The AUC and the calibration are withheld: without one hospital's patients, too few have one of the outcomes.")
@@ -130,12 +134,16 @@ func AddAUCAndCalibration(a *result.Answer, state engine.State) {
 // bins returns the calibration table: the predicted and the observed risk in each group of scores.
 func bins(state engine.State) (list []result.Bin) {
 	for _, g := range ranking.Groups(state[KeyScoreGroups]) {
-		list = append(list, result.Bin{
-			N:         result.Count(g.Patients),
-			Event:     result.Count(g.Events),
-			Predicted: result.Number(g.Predicted / g.Patients),
-			Observed:  result.Number(g.Events / g.Patients),
-		})
+		list = append(list, binOf(g))
 	}
 	return list
+}
+
+func binOf(g ranking.Group) result.Bin {
+	return result.Bin{
+		N:         result.Count(g.Patients),
+		Event:     result.Count(g.Events),
+		Predicted: result.Number(g.Predicted / g.Patients),
+		Observed:  result.Number(g.Events / g.Patients),
+	}
 }

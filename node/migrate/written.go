@@ -1,4 +1,4 @@
-package results
+package migrate
 
 import (
 	"encoding/json"
@@ -10,15 +10,18 @@ import (
 	"consilium/model/analysis"
 )
 
-// Checked compares answers that were recomputed from a study's final state with those in the folder's results.json, which another
-// release may have written. An answer that contradicts the written one is replaced by a refusal, so that a study never has two sets
-// of figures. One that agrees loses the statistics of the whole fit (Glance) that the written one lacks.
-func Checked(folder string, answers []analysis.Answer) []analysis.Answer {
+// reconcile compares answers that were derived from a study's final state with those that an earlier release wrote into the folder's
+// results.json, and reports whether all agree.
+//
+// An answer that contradicts the written one is replaced by a refusal, so that a study never has two sets of figures. One that agrees
+// loses the statistics of the whole fit (Glance) that the written one lacks.
+func reconcile(folder string, answers []analysis.Answer) (agree bool) {
 	text, err := os.ReadFile(filepath.Join(folder, "results.json"))
 	var written struct{ Answers []any }
-	if err != nil || json.Unmarshal(text, &written) != nil || len(written.Answers) != len(answers) {
-		return answers
+	if folder == "" || err != nil || json.Unmarshal(text, &written) != nil || len(written.Answers) != len(answers) {
+		return true
 	}
+	agree = true
 
 	// A round trip through JSON gives the new answer the same generic form as the written one.
 	for i, a := range answers {
@@ -27,10 +30,11 @@ func Checked(folder string, answers []analysis.Answer) []analysis.Answer {
 			maps.DeleteFunc(a.Glance, func(name string, _ analysis.Number) bool { return !hasGlance(written.Answers[i], name) })
 			continue
 		}
+		agree = false
 		answers[i] = analysis.Answer{Title: a.Title, Question: a.Question, Subject: a.Subject,
 			Refused: "another version of the program has answered this question; the figures are in the study's result files"}
 	}
-	return answers
+	return agree
 }
 
 // hasGlance reports whether an answer has a statistic of the whole fit. An earlier release may not have computed it.

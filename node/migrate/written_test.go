@@ -1,4 +1,4 @@
-package results
+package migrate
 
 import (
 	"testing"
@@ -7,6 +7,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/report"
 	"consilium/model/table"
+	"consilium/node/results"
 )
 
 // An old study never gets figures that it did not have.
@@ -16,7 +17,7 @@ func TestAnswersAreThoseOfTheStudy(t *testing.T) {
 			Glance: map[string]analysis.Number{"accuracy": analysis.Number(accuracy), "auc": analysis.Number(auc)}}}
 	}
 	folder := t.TempDir()
-	require.NoError(t, Answers(folder, report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: answer(0.7, 0.8)}))
+	require.NoError(t, results.Answers(folder, report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: answer(0.7, 0.8)}))
 	without := answer(0.7+1e-15, 0) // an earlier version told more
 	delete(without[0].Glance, "auc")
 	without[0].Note = "Worded anew."
@@ -26,7 +27,8 @@ func TestAnswersAreThoseOfTheStudy(t *testing.T) {
 		refused bool
 	}{{answer(0.7, 0.8), false}, {without, false}, {answer(0, 0.8), true}} {
 		c.answers[0].Glance["nevent"] = 0 // which only a later version asks for
-		if got := Checked(folder, c.answers)[0]; (got.Refused != "") != c.refused || len(got.Glance) > 2 || c.refused && got.Glance != nil {
+		agree := reconcile(folder, c.answers)
+		if got := c.answers[0]; agree == c.refused || (got.Refused != "") != c.refused || len(got.Glance) > 2 || c.refused && got.Glance != nil {
 			t.Errorf("%+v", got)
 		}
 	}
@@ -37,10 +39,12 @@ func TestARefusalMayBeWordedAnew(t *testing.T) {
 		return []analysis.Answer{{Question: "nnet(died ~ age)", Refused: why}}
 	}
 	folder := t.TempDir()
-	require.NoError(t, Answers(folder, report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: refusal("too large")}))
+	require.NoError(t, results.Answers(folder, report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: refusal("too large")}))
 
 	const want = "too large, with advice"
-	if got := Checked(folder, refusal(want))[0].Refused; got != want {
+	answers := refusal(want)
+	reconcile(folder, answers)
+	if got := answers[0].Refused; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

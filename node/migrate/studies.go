@@ -1,0 +1,34 @@
+package migrate
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/panics"
+	"consilium/node/study/catalogue"
+)
+
+// eachStudy returns a step that makes these conversions of every study of a home, under whichever roster it was proposed.
+func eachStudy(conversions ...func(home string, e *catalogue.Entry) error) func(home string) error {
+	return func(home string) error {
+		if _, err := os.Stat(filepath.Join(home, "studies")); err != nil { // no study has begun, and there may be no roster yet
+			return nil
+		}
+		c, err := catalogue.Read(home)
+		if err != nil {
+			return err
+		}
+
+		var errs []error
+		for _, e := range c.Entries {
+			for _, convert := range conversions {
+				if err := panics.Catch(func() error { return convert(home, e) }); err != nil {
+					errs = append(errs, fmt.Errorf("%s: %w", e, err))
+				}
+			}
+		}
+		return errors.Join(errs...)
+	}
+}
