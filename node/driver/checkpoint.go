@@ -31,7 +31,6 @@ const (
 type Replayer struct {
 	Computation int       // which each entry names
 	Apply       applyFunc // Work.Apply, which must be a pure function and must not depend on who is in the sum
-	Unnamed     applyFunc // for the entries of release 0.4.0, which name no computation
 }
 
 type applyFunc = func(state []byte, sum protocol.Vector) ([]byte, error)
@@ -140,7 +139,7 @@ func (n *Node) replayLog() error {
 	return errors.Join(err, log.Trim(from))
 }
 
-// saveCheckpoint replaces the log of a study that has ended by a checkpoint.
+// saveCheckpoint makes a position the checkpoint, and then deletes the entries that led to it.
 func saveCheckpoint(dir string, p position) error {
 	if err := durable.WriteFiles(0o600, p.encode().File(dir, p.round)); err != nil {
 		return err
@@ -196,28 +195,21 @@ const logAdvice = "run the release that wrote the log, or restore this home from
 
 var errEntry = errors.New("an entry of the log of sums cannot be decoded: " + logAdvice)
 
-// cutComputation returns an entry without the name of its computation, and the function that applies a sum of that computation.
-// Entries with and without a name cannot be confused: the fifth byte of one without is the size of a word, 4 or 8.
-func (r Replayer) cutComputation(entry []byte) ([]byte, applyFunc, error) {
-	rest, named := bytes.CutPrefix(entry, []byte(entryMagic))
-	switch {
-	case !named && r.Unnamed != nil:
-		return entry, r.Unnamed, nil
-	case !named || len(rest) == 0 || r.Apply == nil:
-		return nil, nil, errEntry
-	case int(rest[0]) != r.Computation:
-		return nil, nil, fmt.Errorf("the log of sums was written by version %d of the computation, but this release uses "+
-			"version %d: %s", rest[0], r.Computation, logAdvice)
-	}
-	return rest[1:], r.Apply, nil
-}
-
 // replay returns the position after the entry of this position's round.
 func (p position) replay(entry []byte, r Replayer) (position, error) {
-	entry, apply, err := r.cutComputation(entry)
-	if err != nil {
-		return position{}, err
+	rest, named := bytes.CutPrefix(entry, []byte(entryMagic))
+	switch {
+	case !named || len(rest) == 0 || r.Apply == nil:
+		return position{}, errEntry
+	case int(rest[0]) != r.Computation:
+		return position{}, fmt.Errorf("the log of sums was written by version %d of the computation, but this release uses "+
+			"version %d: %s", rest[0], r.Computation, logAdvice)
 	}
+	return p.applyEntry(rest[1:], r.Apply)
+}
+
+// applyEntry is replay for an entry from its checksum on.
+func (p position) applyEntry(entry []byte, apply applyFunc) (position, error) {
 	if len(entry) < entryHead {
 		return position{}, errEntry
 	}

@@ -277,25 +277,43 @@ func TestADamagedLogIsRefused(t *testing.T) {
 	}
 }
 
-// A log may have entries of release 0.4.0 and then today's, whether it is read from the disk or fetched.
-func TestEachEntryIsAppliedByItsComputation(t *testing.T) {
+func TestAFoldedLogKeepsItsLaterEntries(t *testing.T) {
 	appending := func(digit byte) applyFunc {
 		return func(state []byte, _ protocol.Vector) ([]byte, error) { return append(slices.Clone(state), digit), nil }
 	}
-	replayer := Replayer{Computation: computation, Apply: appending('4'), Unnamed: appending('3')}
+	isUnnamed := func(entry []byte) bool { return !bytes.HasPrefix(entry, []byte(entryMagic)) }
 
+	dir := t.TempDir()
 	p := position{round: 1}
-	for _, want := range []string{"3", "33", "334"} {
-		entry := encodeEntry(computation, p.after([]byte(want), protocol.Set{}, 1), protocol.Vector{1}, 4)
-		if want != "334" {
-			entry = entry[len(entryMagic)+1:]
-		}
-		var err error
-		if p, err = p.replay(entry, replayer); err != nil || string(p.state) != want {
-			t.Fatalf("the state is %q, want %q: %v", p.state, want, err)
-		}
+	u := asCheckpoint(p)
+	for _, state := range []string{"3", "33", "334"} {
+		p = p.after([]byte(state), protocol.Set{}, 1)
+		u.entries = append(u.entries, encodeEntry(computation, p, protocol.Vector{1}, 4))
 	}
+	for i := range 2 {
+		u.entries[i] = u.entries[i][len(entryMagic)+1:]
+	}
+	files := u.files(dir, p)
+	require.NoError(t, durable.WriteFiles(0o600, files...))
 
+	if err := FoldLog(dir, isUnnamed, appending('0')); err == nil {
+		t.Error("a replay that leads to another state is saved")
+	}
+	for range 2 { // the second time after a crash that has left the entries behind
+		require.NoError(t, FoldLog(dir, isUnnamed, appending('3')))
+		checkpoint, _, _ := ReadReached(dir)
+		latest, _, err := Replay(dir, Replayer{Computation: computation, Apply: appending('4')})
+		left, _ := filepath.Glob(filepath.Join(dir, "*.sum"))
+		if string(checkpoint.State) != "33" || string(latest.State) != "334" || len(left) != 1 {
+			t.Errorf("%v lead from %q to %q, want one entry from 33 to 334: %v", left, checkpoint.State, latest.State, err)
+		}
+		require.NoError(t, durable.WriteFiles(0o600, files[1:]...))
+	}
+}
+
+func TestAnEntryOfAnotherComputationIsRefused(t *testing.T) {
+	replayer := Replayer{Computation: computation, Apply: func(state []byte, _ protocol.Vector) ([]byte, error) { return state, nil }}
+	p := position{round: 1}
 	later := encodeEntry(computation, p.again(), nil, 4)
 	later[len(entryMagic)]++
 	if _, err := p.replay(later, replayer); err == nil || !strings.Contains(err.Error(), "run the release that wrote the log") {
@@ -315,7 +333,7 @@ func FuzzEntry(f *testing.F) {
 	f.Add(encodeManifest([]protocol.Ref{{Chunks: 1}, {Size: 2}}))
 	keep := func(state []byte, _ protocol.Vector) ([]byte, error) { return state, nil }
 	f.Fuzz(func(t *testing.T, data []byte) {
-		if next, err := p.replay(data, Replayer{computation, keep, keep}); err == nil && next.round != 2 {
+		if next, err := p.replay(data, Replayer{computation, keep}); err == nil && next.round != 2 {
 			t.Errorf("it leads to round %d", next.round)
 		}
 		if pieces := decodeManifest(data); pieces != nil && !bytes.Equal(encodeManifest(pieces), data) {

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"errors"
 	"path/filepath"
 
 	"consilium/node/store"
@@ -55,11 +56,7 @@ func EndLog(dir string, replayer Replayer) error {
 		return nil
 	}
 
-	parts, err := store.OpenParts(filepath.Join(dir, partsFolder))
-	if err != nil {
-		return err
-	}
-	if err := parts.DropEntries(); err != nil {
+	if err := dropServedEntries(dir); err != nil {
 		return err
 	}
 	p, found, err := replay(dir, replayer)
@@ -67,6 +64,43 @@ func EndLog(dir string, replayer Replayer) error {
 		return err
 	}
 	return saveCheckpoint(dir, p)
+}
+
+// FoldLog replaces the first entries of the log of sums in a study's folder by a checkpoint, as far as folds accepts them. They have to
+// begin with their checksums. No node may run the study meanwhile.
+func FoldLog(dir string, folds func(entry []byte) bool, apply applyFunc) error {
+	p, found, err := readCheckpoint(dir)
+	if !found {
+		return err
+	}
+
+	from := p.round
+	errKept := errors.New("the entry stays in the log")
+	err = store.SumLog(dir).Read(from, func(entry []byte) (err error) {
+		if !folds(entry) {
+			return errKept
+		}
+		p, err = p.applyEntry(entry, apply)
+		return err
+	})
+	switch {
+	case err != nil && !errors.Is(err, errKept):
+		return err
+	case p.round == from:
+		return store.SumLog(dir).Trim(from) // a crash may have followed the checkpoint
+	}
+	if err := dropServedEntries(dir); err != nil {
+		return err
+	}
+	return saveCheckpoint(dir, p)
+}
+
+func dropServedEntries(dir string) error {
+	parts, err := store.OpenParts(filepath.Join(dir, partsFolder))
+	if err != nil {
+		return err
+	}
+	return parts.DropEntries()
 }
 
 // ReplaceState puts another state into the checkpoint of a study that has no log of sums, and will not be resumed here.

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"log/slog"
@@ -74,7 +75,11 @@ func TestStoredAnswersShowWhatTheStatesOfAllReleasesGive(t *testing.T) {
 	compared := 0
 	for _, file := range files {
 		release := filepath.Base(filepath.Dir(file))
-		home := unpack(t, release, "aachen")
+		hospital, isOther := map[string]string{"0.9.0": "essen", "0.10.0": ""}[release]
+		if isOther && hospital == "" { // its archive has only saved runs
+			continue
+		}
+		home := unpack(t, release, cmp.Or(hospital, "aachen"))
 		mustMigrate(t, home)
 
 		for _, e := range studiesOf(t, home) {
@@ -150,7 +155,9 @@ func TestAnswersAreDerivedOnceAndADamagedStudyHoldsUpNoOther(t *testing.T) {
 	home := unpack(t, "0.1.0", "aachen")
 	all := studiesOf(t, home)
 	first, second := dirOf(home, all[0]), dirOf(home, all[1])
-	damage := func(dir string) { require.NoError(t, os.WriteFile(filepath.Join(dir, studyfiles.ResultFile), []byte("{"), 0o600)) }
+	damage := func(dir string) {
+		require.NoError(t, os.WriteFile(filepath.Join(dir, studyfiles.ResultFile), []byte("{"), 0o600))
+	}
 	intact, err := os.ReadFile(filepath.Join(first, studyfiles.ResultFile))
 	require.NoError(t, err)
 

@@ -24,7 +24,7 @@ type step struct {
 
 // steps run in this order.
 var steps = []step{
-	{"convert the files of a study", eachStudy(storeAnswersOf)},
+	{"convert the files of a study", eachStudy(foldLogOf, storeAnswersOf)},
 }
 
 // Home runs all steps under the lock of a home. Call it before the home is opened, and after a restore. It fails with [store.ErrInUse] if

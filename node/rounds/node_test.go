@@ -17,7 +17,6 @@ import (
 	"consilium/model"
 	"consilium/model/curve"
 	"consilium/node/driver"
-	"consilium/node/migrate/released"
 	"consilium/node/mpc"
 	"consilium/node/nodetest"
 	"consilium/node/study"
@@ -180,14 +179,5 @@ func TestANoisyUpdateIsSizedForTheRoundsSurplus(t *testing.T) {
 func TestNobodyIsAbsentForAbstainingFromAVote(t *testing.T) {
 	if !(Step{Name: curve.StepVote}).forDriver().Voluntary || (Step{Name: model.StepTrain}).forDriver().Voluntary {
 		t.Error("votes, and only they, are voluntary")
-	}
-}
-
-func TestSumsOfRelease040AreReplayedByItsArithmetic(t *testing.T) {
-	r := replayer(func(state []byte, _ protocol.Vector) ([]byte, error) { return state, nil })
-	state, err := r.Unnamed([]byte("state"), nil)
-	require.NoError(t, err)
-	if _, tagged := released.CutTag(state); !tagged {
-		t.Errorf("the work gets the state %q", state)
 	}
 }

@@ -5,7 +5,6 @@ import (
 	"consilium/model/curve"
 	"consilium/model/table"
 	"consilium/node/driver"
-	"consilium/node/migrate/released"
 	"consilium/protocol"
 )
 
@@ -31,12 +30,11 @@ func EndLog(dir string, apply func([]byte, protocol.Vector) ([]byte, error)) err
 // format, and does not follow the number that members announce.
 const loggedSums = 4
 
-// replayer returns what replays the logged sums of a training program, including those that release 0.4.0 has logged.
+// replayer returns what replays the logged sums of a training program.
 func replayer(apply func([]byte, protocol.Vector) ([]byte, error)) driver.Replayer {
 	return driver.Replayer{
 		Computation: loggedSums,
 		Apply:       apply,
-		Unnamed:     func(state []byte, sum protocol.Vector) ([]byte, error) { return apply(released.Tag(state), sum) },
 	}
 }
 

@@ -223,7 +223,7 @@ func (p *Plan) cutoffs(groups []float64, figures scoreFigures) (all []curve.Cuto
 	for outcome, lots := range p.groupsByOutcome(groups) {
 		for _, c := range curve.Cutoffs(describeGroups(ranking.Groups(lots)), figures.Borders[outcome]) {
 			if p.outcomes() > 1 {
-				c.Metric = p.Metrics[p.aucMetrics()[outcome]]
+				c.Metric = p.Metrics[p.AUCMetrics()[outcome]]
 			}
 			all = append(all, c)
 		}

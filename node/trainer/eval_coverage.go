@@ -31,7 +31,7 @@ func (t *Trainer) noteCoverage(before []byte, sum protocol.Vector) {
 
 	set := e.set()
 	for i, name := range t.Metrics {
-		if slices.Contains(set.Metrics, i) || set.Scores && slices.Index(t.aucMetrics(), i) == set.Outcome {
+		if slices.Contains(set.Metrics, i) || set.Scores && slices.Index(t.AUCMetrics(), i) == set.Outcome {
 			gap.Metrics = append(gap.Metrics, name)
 		}
 	}

@@ -45,7 +45,7 @@ func (t *Trainer) EvaluateKept(encoded []byte) (points []curve.Point, err error)
 
 // ownAUCs returns the AUC of each binary outcome on this hospital's test examples.
 func (t *Trainer) ownAUCs(answer *update) (all []curve.OwnAUC) {
-	for outcome, metric := range t.aucMetrics() {
+	for outcome, metric := range t.AUCMetrics() {
 		scores, labels := t.labelled(answer, outcome)
 		all = append(all, curve.MeasureAUC(t.Metrics[metric], scores, labels, t.cfg.countTestPatients())...)
 	}

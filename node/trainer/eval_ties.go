@@ -11,7 +11,7 @@ import (
 
 // canBreakTies reports whether a rule chooses by a joint AUC, and there is a loss beside that.
 func (b *Bundle) canBreakTies(rule curve.Rule) bool {
-	return slices.Contains(b.aucMetrics(), slices.Index(b.Metrics, rule.Metric)) && slices.Contains(b.Metrics, metricLoss)
+	return slices.Contains(b.AUCMetrics(), slices.Index(b.Metrics, rule.Metric)) && slices.Contains(b.Metrics, metricLoss)
 }
 
 func (p *Plan) breaksTies() bool { return p.Loop != nil && p.Loop.BreaksTies && p.canBreakTies(p.Rule) }

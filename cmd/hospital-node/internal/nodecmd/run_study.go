@@ -131,6 +131,9 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 		return nil, err
 	}
 	defer h.Close()
+	if err := migrate.FoldLog(f.home, h.Roster, j.Study); err != nil {
+		return nil, err
+	}
 	tuneRuntime(h.Parties())
 
 	show := &job.Follower{Hospital: h, Timeout: f.timeout, Say: a.Progressf, Brief: j.Study.Kind() == study.Program}

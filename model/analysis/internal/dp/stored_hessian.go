@@ -11,7 +11,7 @@ import (
 	"consilium/model/cholesky"
 )
 
-// This file serves noisy regressions that an earlier version of the software, 0.2.0, began or finished. New studies do not use it.
+// This file reads the noisy regressions of release 0.2.0, which stored a Hessian in place of the variances.
 
 // legacyShare is the most that version 0.2.0 spent on a noisy regression before its last sum. A fit that it began starts again
 // with the rest of the budget.

@@ -7,8 +7,6 @@ import (
 	"consilium/protocol"
 )
 
-// This file serves data of earlier releases of the software.
-
 // sparseSuffix follows the root in the name of a file with a single sparse part, as releases up to 0.4.0 wrote them.
 const sparseSuffix = ".sparse"
 

@@ -8,8 +8,6 @@ import (
 	"consilium/model/disclosure"
 )
 
-// This file serves studies that earlier releases of the software finished and stored. New studies do not use it.
-
 // calendarPeriods returns the periods of a study that a release up to 0.3.0 has finished. It merged the last ones until no patient had
 // more than a tenth of their person-time.
 func (p Piecewise) calendarPeriods(state engine.State, list []result.Period) []result.Period {

@@ -9,8 +9,6 @@ import (
 	"consilium/node/record"
 )
 
-// This file serves data of earlier releases of the software.
-
 // paidWithoutRun reports whether a release up to 0.4.0 has charged this training. Its line in the record names neither a run nor a
 // table, so the study's folder has to show that the line is about this run and this table.
 func (b Bill) paidWithoutRun(home, dir string) (bool, error) {

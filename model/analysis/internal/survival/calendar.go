@@ -9,7 +9,7 @@ import (
 	"consilium/model/disclosure"
 )
 
-// This file reads studies that earlier releases of the software stored. Up to 0.3.0, exits were counted on a grid of 30 or 90 days.
+// This file reads the life tables of releases up to 0.3.0, which counted exits on a grid of 30 or 90 days.
 
 // HasCalendar reports whether a question's state has exits that were counted on the calendar grid.
 func HasCalendar(state engine.State) bool {

@@ -1,6 +1,6 @@
 package ranking
 
-// This file serves the stored results of earlier releases of the software.
+// This file reads the groups of scores that releases up to 0.4.0 summed.
 
 // releasedCorrection is what releases up to 0.4.0 added to the concordance within a group: by how much the pairs within hospitals
 // differed from their estimate. That is wrong for pairs across unequal hospitals. Its three sums are 0 in new studies, and stored

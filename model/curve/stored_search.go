@@ -2,7 +2,7 @@ package curve
 
 import "math"
 
-// This file reads the state of model selection as earlier releases of the software stored it.
+// This file reads the state of model selection as releases 0.3.0 and 0.4.0 stored it.
 
 // The lengths of the searches that earlier releases have stored. Neither has the set of its best model, so the next comparison of a
 // training that continues is a vote.

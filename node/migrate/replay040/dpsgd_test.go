@@ -1,4 +1,4 @@
-package released
+package replay040
 
 import (
 	"testing"

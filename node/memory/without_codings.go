@@ -11,7 +11,7 @@ import (
 	"consilium/node/store"
 )
 
-// This file serves homes in which earlier releases have run studies.
+// This file reads the memory of studies that stored no codings of their inputs, or no patients at all.
 
 // askedFile is what release 0.1.0 kept, with sums of random numbers that do not show which patients were used.
 const askedFile = "asked.jsonl"

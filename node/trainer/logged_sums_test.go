@@ -14,9 +14,11 @@ import (
 	"consilium/internal/base/panics"
 	"consilium/internal/test/require"
 	"consilium/model/curve"
-	"consilium/node/migrate/released"
 	"consilium/protocol"
 )
+
+// Apply040 applies a sum by package replay040. That imports this package, so logged_sums_040_test.go sets it from outside.
+var Apply040 func(p *Plan, state []byte, sum []int64) ([]byte, error)
 
 // loggedTraining is a training as a release has summed it.
 type loggedTraining struct {
@@ -161,9 +163,9 @@ func replayLogged(t *testing.T, p *Plan, logged loggedTraining) [][]byte {
 
 	states := [][]byte{make([]byte, logged.Length)}
 	for i, round := range logged.Rounds {
-		next, err := p.Apply(released.Tag(states[i]), round.Sum)
+		next, err := Apply040(p, states[i], round.Sum)
 		if err != nil || crc32.ChecksumIEEE(next) != round.Checksum {
-			t.Fatalf("round %d leads to another state than under release 0.4.0 (%v): see package released", i, err)
+			t.Fatalf("round %d leads to another state than under release 0.4.0 (%v): see package replay040", i, err)
 		}
 		states = append(states, next)
 	}
@@ -175,7 +177,7 @@ func TestSumsOfRelease040LeadToTheSameStates(t *testing.T) {
 	for name, p := range loggedPlans(t) {
 		t.Run(name, func(t *testing.T) {
 			states := replayLogged(t, p, logged[name])
-			if _, err := p.Apply(released.Tag(states[0]), append(logged[name].Rounds[0].Sum, 0)); err == nil {
+			if _, err := Apply040(p, states[0], append(logged[name].Rounds[0].Sum, 0)); err == nil {
 				t.Error("a sum of another length is applied")
 			}
 		})
@@ -272,14 +274,14 @@ func TestAPrivateTrainingOfRelease040SkipsAStep(t *testing.T) {
 	}
 }
 
-// A fetched entry of the old form is applied before its checksum can be compared, and its values are not checked.
+// An entry is applied before its checksum can be compared, and its values are not checked.
 func TestAForgedSumOfRelease040CausesNoPanic(t *testing.T) {
 	logged := readLoggedTrainings(t, "0.4.0")
 	for name, p := range loggedPlans(t) {
 		for i, state := range replayLogged(t, p, logged[name])[:len(logged[name].Rounds)] {
 			for _, word := range []int64{0, -1, math.MaxInt64, math.MinInt64} {
 				sum := slices.Repeat(protocol.Vector{word}, len(logged[name].Rounds[i].Sum))
-				if err := panics.Catch(func() error { _, _ = p.Apply(released.Tag(state), sum); return nil }); err != nil {
+				if err := panics.Catch(func() error { _, _ = Apply040(p, state, sum); return nil }); err != nil {
 					t.Errorf("%s, round %d, a sum of %d: %v", name, i, word, err)
 				}
 			}

@@ -1,4 +1,4 @@
-package released
+package replay040
 
 import (
 	"bytes"
@@ -52,16 +52,6 @@ type Tensor struct {
 	Range           float64       // 0: the default
 	LowRank         lowrank.Shape // zero: it is not compressed
 }
-
-// tag cannot be mistaken for the start of a state, whose first eight bytes are the number of a step.
-const tag = "release 0.4.0\n"
-
-// Tag marks a state as one whose next sum was logged by release 0.4.0. A log is replayed through a function of a state and a sum,
-// whose signature is public, so the state has to carry that fact.
-func Tag(state []byte) []byte { return append([]byte(tag), state...) }
-
-// CutTag undoes Tag, and reports whether the state was marked.
-func CutTag(tagged []byte) (state []byte, found bool) { return bytes.CutPrefix(tagged, []byte(tag)) }
 
 // round turns one state into the next.
 type round struct {
