@@ -73,8 +73,8 @@ func TestResultsComeFromTheStoredAnswersAlone(t *testing.T) {
 				}
 			}
 			require.NoError(t, json.Unmarshal(r.Answers, &answers))
-			if got := answers[0].Rows.LeftOut["age"]; got != want {
-				t.Errorf("exact: %v: age is missing in %v patients, want %v", exact, got, want)
+			if got := answers[0].Rows.LeftOut["old"]; got != want {
+				t.Errorf("exact: %v: old is missing in %v patients, want %v, in %s", exact, got, want, r.Text)
 			}
 		}
 
