@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"syscall"
 	"time"
 
 	"consilium/internal/base/durable"
@@ -151,14 +150,11 @@ func Update(home, name string, addresses []string, f func(*State) error) error {
 		return err
 	}
 
-	lock, err := os.OpenFile(filepath.Join(home, "joining.lock"), os.O_CREATE|os.O_RDWR, 0o600)
+	release, err := durable.OpenLocked(filepath.Join(home, "joining.lock"), os.O_CREATE|os.O_RDWR, durable.Exclusive)
 	if err != nil {
 		return err
 	}
-	defer lock.Close() // ends the lock
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil {
-		return fmt.Errorf("lock %s: %w", lock.Name(), err)
-	}
+	defer release()
 
 	s, err := Read(home, name, addresses)
 	if err != nil {

@@ -3,7 +3,8 @@ package ipc
 import (
 	"errors"
 	"os"
-	"syscall"
+
+	"consilium/internal/base/durable"
 )
 
 // This file lets a command distinguish a stopped node from one that will answer in a moment. A node closes its sockets and releases
@@ -13,34 +14,29 @@ import (
 
 // MarkServing marks a home as served until unmark is called. Where directories cannot be locked it does nothing, and commands do not wait.
 func MarkServing(home string) (unmark func()) {
-	unmark, _ = lockHome(home, syscall.LOCK_SH)
+	unmark, _ = lockFolder(home, durable.Shared)
 	return unmark
 }
 
 // IsServing reports whether a process has marked the home.
 func IsServing(home string) bool {
-	unlock, err := lockHome(home, syscall.LOCK_EX|syscall.LOCK_NB)
+	unlock, err := lockFolder(home, durable.Exclusive|durable.NoWait)
 	unlock()
-	if !errors.Is(err, syscall.EWOULDBLOCK) {
+	if !errors.Is(err, durable.ErrLocked) {
 		return false
 	}
 
 	// The obstacle may be another call of IsServing. Unlike a mark, that also excludes a shared lock.
-	unlock, err = lockHome(home, syscall.LOCK_SH|syscall.LOCK_NB)
+	unlock, err = lockFolder(home, durable.Shared|durable.NoWait)
 	unlock()
 	return err == nil
 }
 
-// lockHome applies flock to a directory. unlock must be called even after an error.
-func lockHome(dir string, how int) (unlock func(), err error) {
-	f, err := os.Open(dir)
+// lockFolder locks a directory. After an error, unlock does nothing.
+func lockFolder(dir string, mode durable.LockMode) (unlock func(), err error) {
+	release, err := durable.OpenLocked(dir, os.O_RDONLY, mode)
 	if err != nil {
 		return func() {}, err
 	}
-
-	unlock = func() {
-		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // a child that has just been forked would keep the lock past Close
-		_ = f.Close()
-	}
-	return unlock, syscall.Flock(int(f.Fd()), how)
+	return func() { _ = release() }, nil // nothing was written
 }

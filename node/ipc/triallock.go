@@ -3,9 +3,9 @@ package ipc
 import (
 	"context"
 	"errors"
-	"os"
-	"syscall"
 	"time"
+
+	"consilium/internal/base/durable"
 )
 
 // This file keeps the trial runs of a program apart in time from the study that trains with it. A trial works on altered tables, and
@@ -20,14 +20,14 @@ const pollInterval = 200 * time.Millisecond
 
 // LockForTrial locks a study's folder exclusively, or returns ErrProgramBusy.
 func LockForTrial(folder string) (release func(), err error) {
-	return lockStudy(folder, syscall.LOCK_EX)
+	return lockStudy(folder, durable.Exclusive)
 }
 
 // LockForTraining takes a shared lock, and waits for a trial that is under way. It fails only when ctx ends: a folder that cannot be
 // locked at all cannot be locked by a trial either.
 func LockForTraining(ctx context.Context, folder string) (release func(), err error) {
 	for {
-		release, err := lockStudy(folder, syscall.LOCK_SH)
+		release, err := lockStudy(folder, durable.Shared)
 		if err == nil {
 			return release, nil
 		}
@@ -43,21 +43,10 @@ func LockForTraining(ctx context.Context, folder string) (release func(), err er
 	}
 }
 
-func lockStudy(folder string, how int) (release func(), err error) {
-	f, err := os.Open(folder)
-	if err != nil {
-		return nil, err
+func lockStudy(folder string, mode durable.LockMode) (release func(), err error) {
+	release, err = lockFolder(folder, mode|durable.NoWait)
+	if errors.Is(err, durable.ErrLocked) {
+		err = ErrProgramBusy
 	}
-	if err := syscall.Flock(int(f.Fd()), how|syscall.LOCK_NB); err != nil {
-		_ = f.Close()
-		if errors.Is(err, syscall.EWOULDBLOCK) {
-			return nil, ErrProgramBusy
-		}
-		return nil, err
-	}
-
-	return func() {
-		_ = syscall.Flock(int(f.Fd()), syscall.LOCK_UN) // a child that is being started may still share the descriptor
-		_ = f.Close()
-	}, nil
+	return release, err
 }

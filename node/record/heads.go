@@ -12,7 +12,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"syscall"
 	"time"
 
 	"consilium/internal/base/durable"
@@ -125,7 +124,7 @@ func Confirm(home string, heads ...Head) error {
 		return err
 	}
 	defer file.Close()
-	return recordfile.Locked(file, syscall.LOCK_EX, func() error {
+	return recordfile.Locked(file, durable.Exclusive, func() error {
 		if err := durable.Append(file, text, durable.Flush|durable.Lines); err != nil {
 			return err
 		}

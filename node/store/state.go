@@ -12,7 +12,6 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/internal/base/vectorsha"
 	"consilium/protocol"
 )
 
@@ -50,7 +49,7 @@ func (s *Parts) PutState(dir string, state State) (protocol.Ref, error) {
 // putLinked serves the content of a file that has the layout of a state file.
 func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error) {
 	chunks := state.chunks()
-	x := Index{Leaves: vectorsha.AppendLeaves[protocol.Hash](nil, chunks)}
+	x := Index{Leaves: protocol.Leaves(chunks)}
 	for _, chunk := range chunks {
 		x.Lengths = append(x.Lengths, uint32(len(chunk)))
 	}

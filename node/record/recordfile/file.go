@@ -9,7 +9,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"syscall"
+
+	"consilium/internal/base/durable"
 )
 
 // Name is the name of the record in a home.
@@ -25,7 +26,7 @@ func View(home string, read func(*os.File) error) error {
 		return err
 	}
 	defer file.Close()
-	return Locked(file, syscall.LOCK_SH, func() error { return read(file) })
+	return Locked(file, durable.Shared, func() error { return read(file) })
 }
 
 // EachLine calls do with every line, without its break, and returns what follows the last break. A last line with zeros is incomplete too,
@@ -49,17 +50,12 @@ func EachLine(from io.Reader, do func(line []byte) error) (rest []byte, err erro
 	}
 }
 
-// Locked runs do under a flock of the file, which is LOCK_EX for writers and LOCK_SH for readers, so that nobody sees half a line.
-func Locked(file *os.File, how int, do func() error) error {
-	for {
-		err := syscall.Flock(int(file.Fd()), how)
-		if err == nil {
-			break
-		}
-		if !errors.Is(err, syscall.EINTR) {
-			return fmt.Errorf("lock %s: %w", file.Name(), err)
-		}
+// Locked runs do under a lock of the file, which is exclusive for writers and shared for readers, so that nobody sees half a line.
+func Locked(file *os.File, mode durable.LockMode, do func() error) error {
+	unlock, err := durable.Lock(file, mode)
+	if err != nil {
+		return err
 	}
-	defer syscall.Flock(int(file.Fd()), syscall.LOCK_UN) //nolint:errcheck // the lock ends with the file, too
+	defer unlock()
 	return do()
 }
