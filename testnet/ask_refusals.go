@@ -14,6 +14,7 @@ import (
 	"consilium/node/roster"
 	"consilium/node/study"
 	"consilium/node/study/newstudy"
+	"consilium/node/tables"
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
@@ -29,7 +30,7 @@ func (ask AskOptions) forecast() *rehearsal.Forecast {
 // checkAsHospitals checks a study as real hospitals with these tables would, and returns all their reasons to refuse it, such as their
 // disclosure rules. `demo --study` calls it before it rehearses the study. The check needs homes and a signed roster, which are made in a
 // temporary folder; no node starts. Members beyond the tables are helpers.
-func checkAsHospitals(ctx context.Context, s *study.Study, names, tables []string) error {
+func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string, encoding string) error {
 	dir, err := os.MkdirTemp("", "consilium-rehearsal-*")
 	if err != nil {
 		return err
@@ -59,8 +60,11 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, tables []strin
 	for i, m := range members {
 		place := job.Place{Home: m.Home, Roster: r, Self: protocol.Party(i + 1), Logger: slog.New(slog.DiscardHandler)}
 		table := ""
-		if i < len(tables) { // behind them are helpers
-			table = tables[i]
+		if i < len(files) { // behind them are helpers
+			table = files[i]
+		}
+		if err := tables.RememberEncoding(m.Home, encoding); err != nil {
+			return &InputError{Cause: err}
 		}
 		_, err := job.New(ctx, place, s, table)
 		for _, reason := range job.Reasons(err) {

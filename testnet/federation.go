@@ -26,7 +26,7 @@ type Standing = standing.Status
 type Playground = standing.Playground
 
 // Tables returns hospitals named by their files.
-func Tables(files []string) (tables []Table) { return standing.Tables(files) }
+func Tables(files []string) (tables []Table) { return standing.Tables(files, "") }
 
 // InventTables writes synthetic patients for each hospital, and the dictionary that describes them.
 func InventTables(dir string, hospitals int, seed uint64) (tables []Table, err error) {

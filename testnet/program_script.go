@@ -62,6 +62,7 @@ func (r *manifestReader) prepareCommand(ctx context.Context, x *programTraining)
 		Files:      r.Files,
 		Reads:      r.Reads,
 		Tables:     r.tableFiles(),
+		Encoding:   r.Encoding,
 		Dictionary: x.Dictionary,
 		CanClone:   true,
 	}

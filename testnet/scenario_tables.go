@@ -27,7 +27,8 @@ type Cohort struct {
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
 	Population string
-	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
+	Encoding   string // of the tables, if they are not UTF-8
+	Strict     bool   // what a hospital would have to decide stops the answer, also where few patients have it
 
 	// Split deals a single table by a Dirichlet distribution over a column, and is written COLUMN:ALPHA. Seed draws it. A bare
 	// COLUMN makes a hospital of each of its values. Without Split the patients are dealt in turn.
@@ -57,6 +58,7 @@ func (a Asked) forCohort() cohort.Asked {
 		Population: a.Population,
 		Complete:   a.complete,
 		Strict:     a.Strict,
+		Encoding:   a.Encoding,
 		Split:      a.Split,
 		Seed:       a.Seed,
 

@@ -14,6 +14,7 @@ import (
 	"consilium/cmd/hospital-node/internal/nodecmd"
 	"consilium/cmd/hospital-node/internal/programcmd"
 	"consilium/cmd/hospital-node/internal/studycmd"
+	"consilium/node/migrate"
 	"consilium/testnet"
 )
 
@@ -43,7 +44,11 @@ func newRoot(a *cli.App) *cobra.Command {
 			if err := cli.CheckHome(cmd); err != nil {
 				return err
 			}
-			return a.ActAsOwner(cmd, args)
+			if err := a.ActAsOwner(cmd, args); err != nil {
+				return err
+			}
+			migrateSnapshots(cmd)
+			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if version && len(args) == 0 {
@@ -70,6 +75,13 @@ func newRoot(a *cli.App) *cobra.Command {
 	root.AddCommand(studycmd.New(a, newStudyPropose(a)), studycmd.NewEvidence(a), studycmd.NewRecord(a))
 	acceptGuesses(root)
 	return root
+}
+
+// migrateSnapshots lets a command read the snapshots of a home whose node has not started since the upgrade.
+func migrateSnapshots(cmd *cobra.Command) {
+	if home := cmd.Flags().Lookup("home"); home != nil && home.Value.String() != "" && cmd.Annotations[cli.KeepsRoot] == "" {
+		_ = migrate.Encodings(home.Value.String()) // a snapshot that needs it is then refused, and the node reports why
+	}
 }
 
 // printNoRulesNotice prints that no disclosure rules apply, since one person has all tables on this machine.

@@ -91,7 +91,7 @@ func (e *episode) checkRespelling(s *study.Study) error {
 var wholeAtEnd = regexp.MustCompile(` (\d+)$`)
 
 // mappingLine matches a complete line of table.toml in a hint.
-var mappingLine = regexp.MustCompile(`recode\.\S+ = \{[^…]*?\}|decimal = ","|encoding = "gbk"|column\.\S+ = "[^…"]+"`)
+var mappingLine = regexp.MustCompile(`recode\.\S+ = \{[^…]*?\}|decimal = ","|column\.\S+ = "[^…"]+"`)
 
 // checkNode reads a hospital's table by the text of a table.toml. It follows the advice of a refusal, which must give the true values too.
 func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
@@ -118,10 +118,6 @@ func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
 		if key, _, _ := strings.Cut(line, "="); !strings.Contains(advised, key) {
 			advised += line + "\n"
 		}
-	}
-	isGarbled := func(c *drawn.Column) bool { return c.Doubt == "other-encoding" && namesColumn(report.Err().Error(), c) }
-	if slices.ContainsFunc(e.Columns, isGarbled) && !strings.Contains(advised, "encoding") {
-		return fmt.Errorf("a refusal does not say how to set the encoding: %w", report.Err())
 	}
 	if err := e.judgeRefusal(report.Err()); err != nil || advised == mapping {
 		return err

@@ -281,6 +281,10 @@ func (d *design) withoutFiles() string {
 	return reasonIf(!mayRead && cmp.Or(d.keys.Task, "synthetic") == "synthetic", "no --task reads files")
 }
 
+func (d *design) withoutTexts() string {
+	return reasonIf(len(d.tables) == 0 && d.kind != programKind, "no TABLE is named")
+}
+
 func (d *design) withoutDraft() string {
 	return reasonIf(len(d.tables) == 0 || d.keys.Dictionary != "", "no dictionary is drafted from tables")
 }

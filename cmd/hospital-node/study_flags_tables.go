@@ -40,6 +40,7 @@ func (d *design) asked(names []string) cohort.Asked {
 		Levels:    d.demo.Levels,
 		Complete:  studytext.Complete(d.complete),
 		Split:     d.split,
+		Encoding:  d.encoding,
 		Seed:      d.seed,
 		Loaded:    d.loaded,
 
@@ -61,7 +62,7 @@ func (d *design) readOutcomeFromTables(ctx context.Context) {
 	}
 	d.loaded = map[string][]byte{}
 	for _, file := range d.tables {
-		if m, err := table.MappingOf(file); err == nil {
+		if m, err := table.MappingIn(file, d.encoding); err == nil {
 			headers = append(headers, cohort.Headers(ctx, m)...)
 			d.loaded[file] = m.Options.Loaded
 		}

@@ -68,7 +68,7 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 			}
 			d.keys.Reveals = slices.Compact(slices.Sorted(slices.Values(f.Reveals))) // their order must not change the study
 			r, err := (&flagProposal{app: a, design: d, Flags: f}).propose(cmd.Context())
-			return r, blameOwnEncoding(cmd.Context(), f.Home, err)
+			return r, err
 		}),
 	}
 

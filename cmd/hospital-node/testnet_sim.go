@@ -51,7 +51,7 @@ func newSim(a *cli.App) *cobra.Command {
 			switch {
 			case d.given("away") || d.scriptsTraining(args):
 				r, err := simulateStudy(a, cmd, d, args)
-				return r, d.blameEncoding(cmd.Context(), d.adviseOnFolders(err))
+				return r, d.adviseOnFolders(err)
 			case len(args) > 0:
 				return simulateManifest(a, cmd, d, args)
 			}

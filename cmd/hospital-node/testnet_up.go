@@ -84,7 +84,7 @@ func newTestnetUp(a *cli.App) *cobra.Command {
 			if err := f.parse(a, tables); err != nil {
 				return err
 			}
-			return f.design.blameEncoding(cmd.Context(), f.design.adviseOnFolders(runTestnetUp(cmd.Context(), a, f)))
+			return f.design.adviseOnFolders(runTestnetUp(cmd.Context(), a, f))
 		},
 	}
 

@@ -10,6 +10,10 @@ type Options struct {
 	// RoundsPatients reports whether a home identifies a workbook's patients by 15 digits of their numbers. It is called only for longer
 	// numbers. If it is nil, they are rounded unless that merges patients.
 	RoundsPatients func() bool
+	// Rules are those under which the table's study began.
+	Rules Rules
+	// IsUnchecked is for a snapshot of a release up to 0.17.0, whose text may be damaged.
+	IsUnchecked bool
 
 	// HasDot tells a draft that a question takes every variable as an input, as y ~ . does.
 	HasDot bool

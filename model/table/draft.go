@@ -108,7 +108,6 @@ func (m *Mapping) adopt(r *Report, d *Dictionary) bool {
 	for _, f := range r.Findings {
 		// the sheet is read so already
 		m.Sheet = cmp.Or(m.Sheet, f.proposed.sheet)
-		m.Encoding = cmp.Or(m.Encoding, f.proposed.encoding)
 		if f.proposed.column != "" && m.Column[f.Variable] != f.proposed.column {
 			m.Column[f.Variable] = f.proposed.column
 			changed = true

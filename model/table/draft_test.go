@@ -130,21 +130,6 @@ func TestDraftedCluster(t *testing.T) {
 	}
 }
 
-// TestEncodingFromDictionary reads words that are ordinary ones in windows-1252 too.
-func TestEncodingFromDictionary(t *testing.T) {
-	for encoding, c := range map[string]struct{ levels, cell string }{
-		"windows-1250": {`["férfi", "nő"]`, "n\xf5"},
-		"windows-1254": {`["erkek", "kadın"]`, "kad\xfdn"},
-	} {
-		d, m := parse(t, "[variable]\nsex = { levels = "+c.levels+" }", "")
-		table, report, err := Read([]byte("sex\n"+c.cell+"\n"), m, d)
-		require.NoError(t, err)
-		if report.Err() != nil || table.Columns["sex"][0] != 1 || !strings.Contains(report.Text(false), `encoding = "`+encoding+`"`) {
-			t.Error(report.Text(false))
-		}
-	}
-}
-
 func TestCommandStaysInItsFolder(t *testing.T) {
 	folder := filepath.Dir(fileWith(t, "export.csv", "crp\n1\n").File)
 	m := &Mapping{Command: []string{"cat", "export.csv"}, Folder: folder}

@@ -31,12 +31,13 @@ type Mapping struct {
 	// guessed if it is empty.
 	Layout string `toml:"layout"`
 
+	Encoding string `toml:"encoding"` // as in HTML, such as windows-1252; empty: UTF-8
+
 	// These fields are guessed where they are empty.
 	Separator string `toml:"separator"`
-	Decimal   string `toml:"decimal"`  // "." or ","
-	Encoding  string `toml:"encoding"` // as in HTML: utf-8, windows-1252
-	Dates     string `toml:"dates"`    // dd/mm/yyyy or mm/dd/yyyy, or with yy
-	Sheet     string `toml:"sheet"`    // of an Excel workbook
+	Decimal   string `toml:"decimal"` // "." or ","
+	Dates     string `toml:"dates"`   // dd/mm/yyyy or mm/dd/yyyy, or with yy
+	Sheet     string `toml:"sheet"`   // of an Excel workbook
 
 	Patient string `toml:"patient"` // the column that identifies patients, or none
 	Row     string `toml:"row"`     // which of a patient's rows counts: first, last, merge, or all where each is one, such as an admission
@@ -71,7 +72,7 @@ const (
 	// NotStored is a file or a command's output.
 	NotStored Storage = iota
 	// Snapshot is a stored copy of a table. Snapshots are compared with each other without a dictionary, so table.toml has to name a
-	// sheet or an encoding that only the dictionary would suggest.
+	// sheet that only the dictionary would suggest.
 	Snapshot
 	// StoredEarlier is a snapshot that a release up to 0.2.0 took. Checks that were added since then give notes and need no decision.
 	StoredEarlier
@@ -108,6 +109,15 @@ func MappingOf(path string) (*Mapping, error) {
 		return ReadMapping(path)
 	}
 	return &Mapping{File: path}, nil
+}
+
+// MappingIn is [MappingOf] for a command with the flag --encoding, which overrides table.toml unless it is empty.
+func MappingIn(path, encoding string) (*Mapping, error) {
+	m, err := MappingOf(path)
+	if err == nil && encoding != "" {
+		m.Encoding = encoding
+	}
+	return m, err
 }
 
 // In makes the path of a mapping's file, or of the folder in which its command runs, relative to another folder, in which the

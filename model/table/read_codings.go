@@ -14,7 +14,7 @@ import (
 // checkCodings rewrites the finding on the unknown texts of each flag that seems to have other codes.
 func (o *loader) checkCodings() {
 	options := o.mapping.Options
-	if options.AsRelease0120 {
+	if options.Rules.Lack(reading.Closeness) {
 		return
 	}
 

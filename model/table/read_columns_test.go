@@ -34,34 +34,3 @@ func TestAStudyAsksAboutTheDecimalCommaOfUnusedColumns(t *testing.T) {
 		t.Errorf("got %s, want a decision on the decimal mark", got)
 	}
 }
-
-func TestAMissingColumnNamesAGuessedEncoding(t *testing.T) {
-	d, _ := parse(t, "[variable]\nage = { range = [0, 120] }", "")
-	const inGBK = "\xc4\xea\xc1\xe4,sex\n60,f\n"
-	for _, c := range []struct {
-		file    string
-		mapping Mapping
-		isNamed bool
-	}{
-		{inGBK, Mapping{}, true},
-		{inGBK, Mapping{Column: map[string]string{"age": "年龄"}}, true},
-		{inGBK, Mapping{Encoding: "windows-1252"}, false},
-		{"years,town\n60,K\xf6ln\n", Mapping{}, false},
-		{"Größe,sex\n160,f\n", Mapping{}, false},
-	} {
-		_, report, err := Read([]byte(c.file), &c.mapping, d)
-		if err == nil {
-			err = report.Err()
-		}
-		if err == nil || strings.Contains(err.Error(), "encoding was guessed") != c.isNamed {
-			t.Errorf("%q with %+v: %v", c.file, c.mapping, err)
-		}
-	}
-
-	rows, report, err := Read([]byte(inGBK), &Mapping{Encoding: "gbk", Column: map[string]string{"age": "年龄"}}, d)
-	require.NoError(t, err)
-	require.NoError(t, report.Err())
-	if got := rows.Columns["age"][0]; got != 60 {
-		t.Errorf("with the advice, age is %v, want 60", got)
-	}
-}

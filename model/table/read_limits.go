@@ -82,7 +82,7 @@ type censoredRows struct {
 // checkLimits replaces the finding on a column's limits by a decision, if they could change a compared outcome.
 func (o *loader) checkLimits() {
 	options := o.mapping.Options
-	if options.Training == nil || options.AsRelease0120 {
+	if options.Training == nil || options.Rules.Lack(reading.Closeness) {
 		return
 	}
 

@@ -25,7 +25,7 @@ func (o *loader) checkLoneLevels() {
 	if isTraining {
 		events = options.Training.Events
 	}
-	if events == nil || options.AsRelease0130 {
+	if events == nil || options.Rules.Lack(reading.Corrections) {
 		return
 	}
 

@@ -16,7 +16,7 @@ func TestYesOrNothingIsAskedAbout(t *testing.T) {
 	begun := reading.Options{Training: &reading.Training{}}
 	question := reading.Options{Events: []string{"x"}}
 	saved := outcome
-	saved.AsRelease0130 = true
+	saved.Rules = reading.Closeness
 
 	for name, c := range map[string]struct {
 		options                  reading.Options

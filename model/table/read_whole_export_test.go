@@ -107,7 +107,8 @@ func TestWholeExport(t *testing.T) {
 		"chur.csv":    "windows-1252, separator ';', decimal comma",
 		"dresden.csv": "UTF-8, separated by tabs",
 	} {
-		draft, err := Describe(t.Context(), &Mapping{File: file, Folder: dir}, d)
+		encoding, _, _ := strings.Cut(reading, ",")
+		draft, err := Describe(t.Context(), &Mapping{File: file, Folder: dir, Encoding: encoding}, d)
 		if err != nil {
 			t.Fatal(err)
 		}

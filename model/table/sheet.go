@@ -33,8 +33,7 @@ type sheet struct {
 	grid      *grid  // of a workbook; nil for text
 	separator byte
 	encoding  string
-	isGuessed bool // the encoding is a code page that nobody has named
-	damaged   int  // characters that could not be decoded
+	damaged   int // characters that could not be decoded
 
 	names    []string         // of the columns; "" where a column has none
 	columns  map[string][]int // by name
@@ -65,7 +64,7 @@ type sheet struct {
 // newSheet finds out how a file is written and which of its rows are patients, as far as the mapping does not say so.
 func newSheet(data []byte, m *Mapping) (*sheet, error) { return newSheetFor(data, m, nil) }
 
-// newSheetFor is newSheet with a dictionary, which may be nil, to choose among encodings and among a workbook's sheets.
+// newSheetFor is newSheet with a dictionary, which may be nil, to choose among a workbook's sheets.
 func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 	// forListing drops the file's name and the layout, which the classes below need.
 	given := m
@@ -79,7 +78,7 @@ func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 	if isWorkbook(data) {
 		s, err = openWorkbook(data, m, d)
 	} else {
-		s, err = openDelimited(data, m, d)
+		s, err = openDelimited(data, m)
 	}
 	if err != nil {
 		return nil, err

@@ -2,11 +2,8 @@ package table
 
 import (
 	"bytes"
-	"fmt"
 	"slices"
 	"strings"
-
-	"consilium/model/heading"
 )
 
 // separators are the usual ones, in the order of preference. otherSeparators are tried if none of them fits.
@@ -16,9 +13,9 @@ const (
 )
 
 // openDelimited reads a text table as far as the names of its columns.
-func openDelimited(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
+func openDelimited(data []byte, m *Mapping) (*sheet, error) {
 	s := &sheet{body: position{line: 1}}
-	if err := s.decode(data, m, d); err != nil {
+	if err := s.decode(data, m); err != nil {
 		return nil, err
 	}
 	if err := refuseMarkup(s.text, m); err != nil {
@@ -34,69 +31,23 @@ func openDelimited(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 		s.separator = guessSeparator(s.text[s.body.at:], len(m.Columns))
 	}
 
-	if err := s.readNames(m); err != nil {
-		return s, err
-	}
-	s.offerWestern(data)
-	return s, nil
+	return s, s.readNames(m)
 }
 
-// decode turns the file into UTF-8. Code pages differ in few letters, so a guess yields to a page in which more of the dictionary's
-// texts occur in the file.
-func (s *sheet) decode(data []byte, m *Mapping, d *Dictionary) (err error) {
-	if s.text, s.encoding, err = decode(data, m.Encoding); err != nil {
+// decode turns the file into UTF-8.
+func (s *sheet) decode(data []byte, m *Mapping) error {
+	named, err := LookupEncoding(m.Encoding)
+	if err != nil {
 		return err
 	}
-	if m.Encoding != "" || s.encoding == "UTF-8" || s.encoding == "UTF-16" {
-		return nil
-	}
-	s.isGuessed = true
 
-	if better := matchingCodePage(data, s.encoding, expectedTexts(m, d)); better != s.encoding && m.Stored != BegunEarlier {
-		s.findings = append(s.findings, Finding{
-			Decide:  m.Stored == Snapshot, // snapshots are compared without a dictionary
-			Message: fmt.Sprintf("the file is decoded as %s, because its names and levels then match the dictionary", better),
-			Hint:    "encoding = " + tomlText(better),
-
-			proposed: proposal{encoding: better},
-		})
-		s.text, s.encoding, err = decode(data, better)
-	} else if s.encoding != "windows-1252" {
-		s.note(s.describeGuess())
+	s.encoding = describeEncoding(data, m.Encoding)
+	if m.Options.IsUnchecked {
+		s.text, err = decodeUnchecked(data, named)
+	} else {
+		s.text, err = decode(data, named)
 	}
 	return err
-}
-
-func (s *sheet) describeGuess() string {
-	return fmt.Sprintf("the file is decoded as %s; to change that, set encoding = \"…\" in table.toml", s.encoding)
-}
-
-// offerWestern rewrites the note on a guessed code page if windows-1252 fits the file too, in which a lone µ is no Slovak ľ. It shows
-// a header in both readings, but no patient's cell.
-func (s *sheet) offerWestern(data []byte) {
-	at := slices.IndexFunc(s.findings, func(f Finding) bool { return f.Message == s.describeGuess() })
-	if at < 0 || !fitsWestern(data) {
-		return
-	}
-
-	note := &s.findings[at]
-	note.Message = fmt.Sprintf("the file is decoded as %s, but fits windows-1252 too", s.encoding)
-	note.Hint = `to read it that way, write encoding = "windows-1252" in table.toml`
-	for _, name := range s.names {
-		if other := asWestern(name, s.encoding); other != name && s.header > 0 {
-			note.Message += fmt.Sprintf(", in which the header %q is %q", name, other)
-			return
-		}
-	}
-}
-
-// encodingDoubt returns the end of a message about a column that is not found, if a guessed encoding may have garbled its header.
-// Otherwise it returns "".
-func (s *sheet) encodingDoubt() string {
-	if doubt := heading.EncodingDoubt(s.encoding, s.names); s.isGuessed && doubt != "" {
-		return "; " + doubt
-	}
-	return ""
 }
 
 // trimEOFMark drops the mark that ends a text in DOS.

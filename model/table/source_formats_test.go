@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"github.com/xuri/excelize/v2"
-	"golang.org/x/text/encoding/htmlindex"
 
 	"consilium/internal/test/require"
 )
@@ -172,37 +171,6 @@ func TestRowsArePatients(t *testing.T) {
 		}
 		if first := got.Columns["crp"][0]; first != map[string]float64{"the last": 2}[name] {
 			t.Errorf("%s: begins with %v", name, first)
-		}
-	}
-}
-
-// TestCodePages reads tables of old systems, in the languages of some hospitals.
-func TestCodePages(t *testing.T) {
-	for want, text := range map[string]string{
-		"windows-1252": "Geschlecht;Größe;Straße\nmännlich;1,80;Zürich\nweiblich;1,70;Genève",
-		"windows-1250": "Věk;Pohlaví;Kuřák\n61;žena;ano\n72;muž;příležitostně",
-		"cp852":        "Płeć;Wiek;Palący\nmężczyzna;61;były\nkobieta;72;nigdy",
-		"windows-1251": "Возраст;Пол;Курит\n61;женский;да\n72;мужской;нет",
-		"windows-1253": "Ηλικία;Φύλο;Κάπνισμα\n61;γυναίκα;ναι\n72;άνδρας;όχι",
-		"cp850":        "Geschlecht;Größe;Straße\nmännlich;1,80;Zürich\nweiblich;1,70;Genève",
-		"cp866":        "Возраст;Пол;Курит\n61;женский;да\n72;мужской;нет",
-		"macintosh":    "Geschlecht;Größe;Straße\nmännlich;1,80;Zürich\nweiblich;1,70;Genève",
-	} {
-		at := slices.IndexFunc(codePages, func(p codePage) bool { return p.name == want })
-		bytes, err := codePages[at].page.NewEncoder().Bytes([]byte(text))
-		require.NoError(t, err)
-		got, name, err := decode(bytes, "")
-		if err != nil || name != want || string(got) != text {
-			t.Errorf("%s is read as %s, %v: %.40s", want, name, err, got)
-		}
-	}
-	for _, order := range []string{"utf-16le", "utf-16be"} { // without a mark
-		known, err := htmlindex.Get(order)
-		require.NoError(t, err)
-		bytes, err := known.NewEncoder().Bytes([]byte("age,sex\n61,f\n"))
-		require.NoError(t, err)
-		if got, _, err := decode(bytes, ""); err != nil || string(got) != "age,sex\n61,f\n" {
-			t.Errorf("%s: %q, %v", order, got, err)
 		}
 	}
 }

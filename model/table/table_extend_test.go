@@ -25,7 +25,6 @@ func TestExtend(t *testing.T) {
 	}{
 		{"age,sex\n61,m\n\n62,w\n", "age,sex,prediction\n61,m,0.123457\n62,w,\n", []float64{0.123456789, nan}},
 		{"sep=;\r\nage;name\r\n61,5;\"a; \"\"b\"\"\"\r\n", "age;name;prediction\r\n61,5;\"a; \"\"b\"\"\";0,5\r\n", []float64{0.5}},
-		{"Gr\xf6\xdfe;prediction\n180;1.5\n", "\ufeffGröße;prediction;prediction_2\n180;1.5;1234570\n", []float64{1234567}},
 		{"\ufeffage\tsex\n61\n", "\ufeffage\tsex\tprediction\n61\t\t0.00001\n", []float64{1e-5}},
 	} {
 		got, err := extend([]byte(c.text), &Mapping{}, "prediction", c.values)
@@ -33,13 +32,17 @@ func TestExtend(t *testing.T) {
 			t.Errorf("%q: %q, %v, want %q", c.text, got, err, c.want)
 		}
 	}
+	got, err := extend([]byte("Gr\xf6\xdfe;p\n180;1.5\n"), &Mapping{Encoding: "windows-1252"}, "p", []float64{1234567})
+	if err != nil || string(got) != "\ufeffGröße;p;p_2\n180;1.5;1234570\n" {
+		t.Errorf("in windows-1252: %q, %v", got, err)
+	}
 	if got, err := extend([]byte("61,m\n"), &Mapping{
 		Columns: []string{"age", "sex"},
 		Decimal: ",",
 	}, "p", []float64{0.5}); err != nil || string(got) != "age,sex,p\n61,m,\"0,5\"\n" {
 		t.Errorf("without names: %q, %v", got, err)
 	}
-	_, err := extend([]byte("age\n61\n"), &Mapping{}, "p", nil)
+	_, err = extend([]byte("age\n61\n"), &Mapping{}, "p", nil)
 	if want := "0 values for 1 row"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
 	}

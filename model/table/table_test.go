@@ -82,7 +82,7 @@ func TestFindings(t *testing.T) {
 		"nothing comes": {number, "column.x = '1/y'", "y\n0\n5",
 			"noted    x  cannot be computed, such as a division by 0, in 1 row: no value there (line 2)"},
 		"two marks": {number, "", "x;y\n1,5;1\n2,5;2\n3.5;3", "decide   x  the value in 1 row is not a number (line 4)"},
-		"damage":    {category, "encoding = 'utf-8'", "x,y\nmale,M\xfcller", "1 characters could not be read and are �"},
+		"damage":    {category, "", "x,y\nmale,M\ufffdller", "1 characters could not be read and are �"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, report := readText(t, "[variable]\n"+c.dictionary, c.mapping, c.text)
@@ -153,7 +153,7 @@ func TestUnreadable(t *testing.T) {
 		"no names, texts":  {"", "Meier,w,ja\nHuber,w,nein\nKunz,m,ja", "line 1 holds values"},
 		"names for others": {"columns = ['x']", "1,2", "line 1 has 2 columns, but `columns` in table.toml lists 1 names"},
 		"not a text file":  {"", "\x01\x00\x00\x00\x07\x00\x00\x03", "it is not a text file"},
-		"damaged UTF-8":    {"", "x,name\n1,Jörg Müller\n2,M\xfcller", "line 3: most of the file is UTF-8, but this line is not"},
+		"damaged UTF-8":    {"", "x,name\n1,Jörg Müller\n2,M\xfcller", "line 3 is not UTF-8"},
 		"an encoding":      {"encoding = 'latin'", "x", "encoding = \"latin\" is not known"},
 	} {
 		d, m := parse(t, "[variable]\nx = { range = [0, 1] }", c.mapping)

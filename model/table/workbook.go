@@ -12,6 +12,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/heading"
+	"consilium/model/reading"
 )
 
 // Parts that excelize looks for under these names only.
@@ -43,7 +44,7 @@ func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) 
 		return nil, err
 	}
 	defer book.file.Close()
-	book.isUncorrected = m.Options.AsRelease0130 || m.Stored == BegunEarlier
+	book.isUncorrected = m.Options.Rules.Lack(reading.Corrections) || m.Stored == BegunEarlier
 
 	name, findings, err := book.chooseSheet(m, d)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 	"consilium/model/reading"
 )
 
-var of0130 = &Mapping{Options: reading.Options{AsRelease0130: true}}
+var of0130 = &Mapping{Options: reading.Options{Rules: reading.Closeness}}
 
 func TestAWorkbooksDatesAreCorrectedAndItsIdentitiesStay(t *testing.T) {
 	dates, _ := parse(t, "[variable]\nadmitted = { range = [2000-01-01, 2030-01-01] }", "")

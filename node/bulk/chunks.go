@@ -216,7 +216,7 @@ func (d *download) receive(s network.Stream, party protocol.Party, wanted span) 
 // count as missing, and be requested from other hospitals. That still happens to a batch whose sender stalls.
 const batchTime = 250 * time.Millisecond
 
-// readBatch reads the first count chunks of a span into room, one behind the other, so that the store can hash them side by side.
+// readBatch reads the first count chunks of a span into room, one behind the other, so that the store can write them at once.
 func (d *download) readBatch(s network.Stream, wanted span, room []byte) (content []byte, count int, err error) {
 	lengths := d.w.Index().Lengths[wanted.first:]
 	content = room[:0]

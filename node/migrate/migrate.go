@@ -24,6 +24,7 @@ type step struct {
 
 // steps run in this order.
 var steps = []step{
+	{"record the encodings of stored tables", Encodings},
 	{"convert the files of a study", eachStudy(foldLogOf, storeAnswersOf)},
 }
 

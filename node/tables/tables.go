@@ -9,14 +9,17 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"time"
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/model/reading"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/node/tables/mappings"
 )
 
 // A study uses one table from its first round to its last, even if the original file changes. So a home keeps copies.
@@ -34,13 +37,11 @@ type Table struct {
 	Cut    Cut
 
 	seen *table.Mapping // of a table that is only checked, of which there is no copy
-	// begunEarlier says that the table was found for a study that a release up to 0.2.0 began.
-	begunEarlier bool
-	// These say the same of a release up to 0.12.0, and of one up to 0.13.0.
-	begunBy0120, begunBy0130 bool
+	home string
 
-	home   string
-	reader string // the readerFile of the study for which the table was found, or ""
+	// These describe the study for which the table was found, if it has begun.
+	rules        reading.Rules
+	begunEarlier bool // it has no readerFile
 }
 
 // Rows returns the file with the rows, as they came. It returns "" for the output of a command or a folder of which no copy is kept.
@@ -67,16 +68,21 @@ func (t Table) Mapping() (*table.Mapping, error) {
 		return nil, err
 	}
 	m.Files = t.Cut.Files
-	m.Options.AsRelease0120 = t.begunBy0120
-	m.Options.AsRelease0130 = t.begunBy0130
+	m.Options.Rules = t.rules
 	m.Options.RoundsPatients = t.roundsPatients
 	m.Stored = t.storage()
 	// The copy replaces the source that table.toml names. Release 0.1.0 wrote cutRows itself, and always in UTF-8.
 	m.File = t.File
 	m.Command = nil
-	if t.File == cutRows {
-		m.Encoding = "utf-8"
+	switch {
+	case t.File == cutRows:
+		m.Encoding = table.UTF8
+	case t.Cut.Encoding != "":
+		m.Encoding = t.Cut.Encoding
+	case m.Encoding == "" && t.Cut.Guessed != table.UTF8:
+		m.Encoding = t.Cut.Guessed
 	}
+	m.Options.IsUnchecked = t.Cut.Reader < checkingReader && m.Encoding != ""
 	return m, nil
 }
 
@@ -92,9 +98,12 @@ func (t Table) storage() table.Storage {
 }
 
 // hashOf returns the hash that names a snapshot. how is the text of table.toml, whose length comes first to separate it from the
-// rows.
-func hashOf(how, rows []byte) string {
+// rows. The same rows in another encoding are another snapshot.
+func hashOf(how []byte, encoding string, rows []byte) string {
 	digest := sha256.New()
+	if encoding != "" {
+		fmt.Fprintf(digest, "%q\n", encoding)
+	}
 	fmt.Fprintf(digest, "%d\n%s", len(how), how)
 	digest.Write(rows)
 	return fmt.Sprintf("%x", digest.Sum(nil))
@@ -103,7 +112,7 @@ func hashOf(how, rows []byte) string {
 // writeTable saves a snapshot under its hash. If that exists already, it is reused, and its description is replaced by c unless a
 // study has begun with it.
 func writeTable(home, file string, how, rows []byte, c Cut) (t Table, err error) {
-	hash := hashOf(how, rows)
+	hash := hashOf(how, c.Encoding, rows)
 	text, err := json.Marshal(c)
 	if err != nil {
 		return t, err
@@ -274,12 +283,15 @@ func openSnapshot(home, hash string) (Table, error) {
 // tableFile, in the folder of a study, has the hash of the table that it began with.
 const tableFile = "table"
 
-// readerFile, beside it, exists if a release after 0.2.0 began the study.
+// readerFile, beside it, has the number of the study's [reading.Rules]. Releases up to 0.2.0 wrote none.
 const readerFile = "table-reader"
 
-// studyReader is the content of readerFile: the version of the rules by which a table is read. It was 1 up to release 0.12.0, 2 in
-// release 0.13.0, and roundingReader in release 0.14.0.
-const studyReader = "4"
+// readRules returns the rules in a readerFile, or the first ones if there is none.
+func readRules(file string) (rules reading.Rules, found bool) {
+	text, err := os.ReadFile(file)
+	number, _ := strconv.Atoi(string(text))
+	return max(reading.Rules(number), reading.FirstRules), err == nil
+}
 
 // For returns the snapshot that a study began with, given the study's folder. A study that has not begun gets a snapshot of file, or
 // else the home's current one.
@@ -293,17 +305,14 @@ func For(ctx context.Context, home, study, file string) (t Table, began bool, er
 		} else if err != nil {
 			err = fmt.Errorf("the copy of the table that this study began with: %w", err)
 		}
-		reader, absent := os.ReadFile(filepath.Join(study, readerFile))
-		t.reader = string(reader)
-		t.begunEarlier = absent != nil
-		t.begunBy0120 = t.begunEarlier || string(reader) == "1"
-		t.begunBy0130 = t.begunBy0120 || string(reader) == "2"
+		rules, found := readRules(filepath.Join(study, readerFile))
+		t.rules, t.begunEarlier = rules, !found
 		return t, true, err
 	case !errors.Is(err, fs.ErrNotExist):
 		return t, false, err
 	case file != "":
 		// The file is for this study alone, and does not become the home's current table.
-		a, err := importTable(ctx, home, file, false)
+		a, err := Import{File: file}.into(ctx, home, false)
 		return a.Table, false, err
 	}
 	t, err = Current(ctx, home)
@@ -321,7 +330,7 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 	if err != nil {
 		return t, false, err
 	}
-	e, err := newExport(m, nil, rows, summary)
+	e, err := newExport(mappings.Choice{Mapping: m}, rows, summary)
 	if err != nil {
 		return t, false, err
 	}
@@ -352,7 +361,7 @@ func Begun(study string) bool {
 // holds reports whether a snapshot has these rows.
 func (t Table) holds(rows []byte) bool {
 	how, err := os.ReadFile(filepath.Join(t.Folder, table.MappingFile))
-	return err == nil && hashOf(how, rows) == t.Hash
+	return err == nil && hashOf(how, t.Cut.Encoding, rows) == t.Hash
 }
 
 // Begin binds a study to this table until its end.
@@ -363,11 +372,11 @@ func (t Table) Begin(study string) error {
 
 	// Only a new study gets readerFile. One that an earlier release began has to stay recognisable by its absence.
 	if _, err := os.Stat(filepath.Join(study, tableFile)); errors.Is(err, fs.ErrNotExist) {
-		reader := studyReader
+		rules := reading.CurrentRules
 		if t.roundsPatients() {
-			reader = roundingReader
+			rules = reading.Corrections
 		}
-		if err := durable.WriteFile(filepath.Join(study, readerFile), []byte(reader), 0o600); err != nil {
+		if err := durable.WriteFile(filepath.Join(study, readerFile), fmt.Append(nil, int(rules)), 0o600); err != nil {
 			return err
 		}
 	}
@@ -376,6 +385,6 @@ func (t Table) Begin(study string) error {
 
 // Differs reports whether a file has other rows than the export that the table was taken from.
 func (t Table) Differs(ctx context.Context, home, file string) bool {
-	now, err := loadExport(ctx, home, file, false)
-	return err == nil && now.hash != t.Cut.Export
+	now, err := Import{File: file}.load(ctx, home, false)
+	return err == nil && now.hash != t.Cut.Export && !t.isGuessOf(now)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/model/reading"
 )
 
 func TestAStudyKeepsTheReaderThatBeganIt(t *testing.T) {
@@ -18,15 +19,15 @@ func TestAStudyKeepsTheReaderThatBeganIt(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, added.Table.Begin(study))
 
-	for reader, want := range map[string][2]bool{"1": {true, true}, "2": {false, true}, studyReader: {false, false}} {
+	for reader, want := range map[string][2]bool{"1": {true, true}, "2": {false, true}, "4": {false, false}} {
 		require.NoError(t, os.WriteFile(filepath.Join(study, readerFile), []byte(reader), 0o600))
 		begun, _, err := For(t.Context(), home, study, "")
 		require.NoError(t, err)
 		m, err := begun.Mapping()
 		require.NoError(t, err)
 
-		if got := [2]bool{m.Options.AsRelease0120, m.Options.AsRelease0130}; got != want {
-			t.Errorf("reader %s reads as releases 0.12.0 and 0.13.0: %v, want %v", reader, got, want)
+		if got := [2]bool{m.Options.Rules.Lack(reading.Closeness), m.Options.Rules.Lack(reading.Corrections)}; got != want {
+			t.Errorf("reader %s lacks the second and the third rules: %v, want %v", reader, got, want)
 		}
 	}
 }

@@ -30,7 +30,8 @@ type Asked struct {
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
 	KeepsNames bool // a draft's variables are not renamed as the questions call them
 
-	Loaded map[string][]byte // by file, as in [reading.Options]
+	Encoding string            // of the tables, if the command names one
+	Loaded   map[string][]byte // by file, as in [reading.Options]
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
 	Seed  uint64 // of the split
@@ -235,7 +236,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	options.Tolerance = outcome.ToleranceOf(asked.Questions, outcome.Selection{Population: asked.Population, Complete: asked.Complete})
 	_, clusters := clustersOf(asked.Questions)
 	for _, file := range files {
-		m, err := table.MappingOf(file)
+		m, err := table.MappingIn(file, asked.Encoding)
 		if err != nil {
 			return nil, nil, err
 		}

@@ -55,12 +55,12 @@ func Mappings(ctx context.Context, dictionary string, files []string, hospitals 
 		if err != nil {
 			return nil, nil, err
 		}
-		files = parts.Mappings
+		files, about.Encoding = parts.Mappings, "" // the parts are in UTF-8
 	}
 
 	mappings := make([]*table.Mapping, len(files))
 	for i, file := range files {
-		if mappings[i], err = table.MappingOf(file); err != nil {
+		if mappings[i], err = table.MappingIn(file, about.Encoding); err != nil {
 			return nil, nil, err
 		}
 	}
@@ -89,7 +89,7 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 		return nil, err
 	}
 
-	m, err := table.MappingOf(file)
+	m, err := table.MappingIn(file, about.Encoding)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	if err != nil {
 		return nil, err
 	}
-	keeper, err := newFormatKeeper(ctx, file, c.Dictionary, about.Variables)
+	keeper, err := newFormatKeeper(ctx, m, c.Dictionary, about.Variables)
 	if err != nil {
 		return nil, err
 	}

@@ -25,11 +25,7 @@ type formatKeeper struct {
 type formats struct{ decimal, dates string }
 
 // newFormatKeeper reads the whole table as a hospital would read it.
-func newFormatKeeper(ctx context.Context, file string, d *table.Dictionary, variables []string) (*formatKeeper, error) {
-	m, err := table.MappingOf(file)
-	if err != nil {
-		return nil, err
-	}
+func newFormatKeeper(ctx context.Context, m *table.Mapping, d *table.Dictionary, variables []string) (*formatKeeper, error) {
 	k := &formatKeeper{mapping: m, variables: variables}
 
 	// Later studies may use any column, so the formats of all columns are preferred. Not every table can be drafted, though.

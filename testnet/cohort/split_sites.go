@@ -35,7 +35,7 @@ type siteColumn struct {
 // values that an ordinary draft takes for missing.
 func readSites(ctx context.Context, file string, about Asked) (*siteColumn, error) {
 	name := about.Split
-	c, left, err := readFiles(ctx, "", []string{file}, Asked{Variables: []string{name}, Levels: []string{name}})
+	c, left, err := readFiles(ctx, "", []string{file}, Asked{Variables: []string{name}, Levels: []string{name}, Encoding: about.Encoding})
 	if err != nil {
 		return nil, fmt.Errorf("split: %w", err)
 	}
@@ -49,7 +49,7 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 		return nil, fmt.Errorf("split: %s is missing in %s, and every row needs a hospital: fill it in, or remove those rows",
 			name, words.Count(missing, "row"))
 	}
-	cells, report, err := readCells(ctx, file, v)
+	cells, report, err := readCells(ctx, file, about.Encoding, v)
 	if err != nil {
 		return nil, fmt.Errorf("split: %w", err)
 	}
@@ -70,8 +70,8 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 }
 
 // readCells returns the texts of a drafted variable's cells, without the empty ones.
-func readCells(ctx context.Context, file string, v *table.Variable) ([]string, *table.Report, error) {
-	m, err := table.MappingOf(file)
+func readCells(ctx context.Context, file, encoding string, v *table.Variable) ([]string, *table.Report, error) {
+	m, err := table.MappingIn(file, encoding)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -43,12 +43,12 @@ type Federation struct {
 }
 
 // Table is a hospital of a federation: its name, and the source of its rows. A member without patients has no file.
-type Table struct{ Name, File string }
+type Table struct{ Name, File, Encoding string }
 
 // Tables returns hospitals named by their files.
-func Tables(files []string) (tables []Table) {
+func Tables(files []string, encoding string) (tables []Table) {
 	for _, file := range files {
-		tables = append(tables, Table{cohort.HospitalName(file), file})
+		tables = append(tables, Table{cohort.HospitalName(file), file, encoding})
 	}
 	return tables
 }
@@ -92,7 +92,7 @@ func inventWithin(minRows, maxRows int, dir string, hospitals int, seed uint64) 
 
 		text := slices.Concat(header, slices.Concat(rows[:min(len(rows), maxRows)]...))
 		name := model.HospitalName(i)
-		t := Table{name, filepath.Join(dir, name+".csv")}
+		t := Table{Name: name, File: filepath.Join(dir, name+".csv")}
 		if err := durable.WriteFile(t.File, text, 0o600); err != nil {
 			return nil, err
 		}
@@ -141,8 +141,8 @@ func foundFor(ctx context.Context, dir, program string, tables []Table, liars, d
 
 	f := newFederation(dir, program)
 	for i, m := range members {
-		if file := tables[i].File; file != "" {
-			if _, err := snapshots.Add(ctx, m.Home, file); err != nil {
+		if source := (snapshots.Import{File: tables[i].File, Encoding: tables[i].Encoding}); source.File != "" {
+			if _, err := source.Add(ctx, m.Home); err != nil {
 				return nil, &input.Error{Cause: err}
 			}
 		}

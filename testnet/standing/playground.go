@@ -28,6 +28,7 @@ type Playground struct {
 	Study     string // a file to propose; empty: of invented hospitals, one that fits them
 	Hospitals int    // with invented patients, or among which a single table is split; 0: four
 	Tables    []string
+	Encoding  string // of these, if they are not UTF-8
 	Split     string // COLUMN or COLUMN:ALPHA, by which a single table is split; empty: evenly
 	Model     string // "mlp": the study of invented hospitals trains a neural network, slowly enough to watch
 	Scheme    string // of that study; empty: shamir. With paillier, here or in Study, the federation gets the published test key
@@ -143,7 +144,7 @@ func (f Playground) members(ctx context.Context) (all []Table, err error) {
 	if len(f.Tables) == 1 {
 		return f.splitTable(ctx, s)
 	}
-	return Tables(f.Tables), nil
+	return Tables(f.Tables, f.Encoding), nil
 }
 
 // addHelpers appends the members without patients that the study names, and refuses a study that they all cannot run.
@@ -176,7 +177,7 @@ func (f Playground) addHelpers(all []Table) ([]Table, error) {
 // splitTable divides the only table among the hospitals. A study, unless it is nil, supplies the dictionary and the clusters that must
 // stay together.
 func (f Playground) splitTable(ctx context.Context, s *study.Study) (tables []Table, err error) {
-	about := cohort.Asked{Split: f.Split, Seed: seedOf(f.Settings.Seed)}
+	about := cohort.Asked{Encoding: f.Encoding, Split: f.Split, Seed: seedOf(f.Settings.Seed)}
 	var dictionary string
 	if s != nil && s.Dictionary != "" {
 		dictionary = filepath.Join(s.Folder(), s.Dictionary)
@@ -189,7 +190,7 @@ func (f Playground) splitTable(ctx context.Context, s *study.Study) (tables []Ta
 		return nil, err
 	}
 	for i, name := range parts.Names {
-		tables = append(tables, Table{name, parts.Mappings[i]})
+		tables = append(tables, Table{Name: name, File: parts.Mappings[i]})
 	}
 
 	if f.Tell != nil {

@@ -33,7 +33,7 @@ helpers = ["university"]
 "Who comes back" = "glm(readmitted ~ age, binomial)"
 `), 0o600))
 
-	all, err := Playground{Study: file}.addHelpers(Tables([]string{"bern.csv", "chur.csv"}))
+	all, err := Playground{Study: file}.addHelpers(Tables([]string{"bern.csv", "chur.csv"}, ""))
 	require.NoError(t, err)
 	if want := []Table{{"bern", "bern.csv"}, {"chur", "chur.csv"}, {Name: "university"}}; !slices.Equal(all, want) {
 		t.Errorf("members are %v, want %v", all, want)

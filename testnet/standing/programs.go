@@ -77,7 +77,7 @@ func findInterpreter(checkedWith string, run []string) string {
 func (f Playground) tableNames() []string {
 	names, err := cohort.FolderNames(f.Tables)
 	if err != nil {
-		for _, t := range Tables(f.Tables) {
+		for _, t := range Tables(f.Tables, f.Encoding) {
 			names = append(names, t.Name)
 		}
 	}

@@ -10,16 +10,12 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf16"
-	"unicode/utf8"
-
-	"golang.org/x/text/encoding/simplifiedchinese"
 )
 
 // Style is how a site spells its table. No field changes what the table means.
 type Style struct {
 	separator string // "" for a comma
 	gap       string
-	gbkHeader string // the file is in GBK, provided that a wrong guess garbles only this header
 
 	isWorkbook                          bool
 	isUTF16, hasByteOrderMark, isQuoted bool
@@ -142,9 +138,6 @@ func (s Style) quote(cell string) string {
 func (s Style) encode(text string) (data []byte) {
 	if s.hasByteOrderMark || s.isUTF16 {
 		text = "\ufeff" + text
-	}
-	if rest := strings.ReplaceAll(text, s.gbkHeader, ""); utf8.RuneCountInString(rest) == len(rest) {
-		text, _ = simplifiedchinese.GBK.NewEncoder().String(text) // which leaves ASCII as it is
 	}
 	if !s.isUTF16 {
 		return []byte(text)

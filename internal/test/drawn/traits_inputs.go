@@ -328,8 +328,8 @@ func otherTwins(w *World) {
 	}
 }
 
-// otherEncoding adds a number with a Chinese header, and lets a partner write its file in an encoding that is never guessed.
+// otherEncoding adds a number with a Chinese header, and lets a partner write its file in UTF-16.
 func otherEncoding(w *World) {
 	normal("收缩压", 130, 15, "%.0f")(w)
-	w.Styles[w.partner()].gbkHeader = w.last().Header
+	w.Styles[w.partner()].isUTF16 = true
 }

@@ -12,7 +12,7 @@ package mappings
 
 import (
 	"bytes"
-	"context"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -20,6 +20,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/words"
@@ -28,14 +29,6 @@ import (
 
 // Own is the Name of a home's own table.toml.
 const Own = table.MappingFile
-
-type plainKey struct{}
-
-// WithPlain returns a context under which an import uses no mapping at all. The released tables.Add has no other options.
-func WithPlain(ctx context.Context) context.Context { return context.WithValue(ctx, plainKey{}, true) }
-
-// IsPlain reports whether a context comes from WithPlain.
-func IsPlain(ctx context.Context) bool { return ctx.Value(plainKey{}) != nil }
 
 // Choice says which mapping applies to an export.
 type Choice struct {
@@ -46,6 +39,8 @@ type Choice struct {
 	Changed bool           // its file has been edited since that import
 	IsCopy  bool           // its file is gone or unknown, so Text is the copy in the last snapshot
 	Warning string         // that the mapping of the last import no longer applies, and why
+
+	Encoding string // of the export, unless the table.toml names it or it is UTF-8
 
 	Unclear *UnclearUnits // nil unless new patients are taken as they are, and may still need a conversion
 }
@@ -109,6 +104,9 @@ type Export struct {
 	Found Choice // by the rules 1 and 2. If neither applies, its Name is empty, and its Mapping only names the file.
 	Rows  []byte
 
+	Encoding string // that the command names, whatever a table.toml says
+	Usual    string // the encoding if neither of them names one
+
 	// Needed is nil for an import. For new patients it has a model's variables, since they need no other columns.
 	Needed []string
 	// Dictionary defines these variables.
@@ -118,6 +116,7 @@ type Export struct {
 // Choose returns the mapping of an export. It fails if the rule 3 applies, but the last mapping's file is unreadable or invalid. It also
 // fails if that mapping no longer fits, and a remaining column would silently change its meaning without it.
 func (l Last) Choose(e Export) (Choice, error) {
+	e.Found = e.withEncoding(e.Found)
 	c := e.Found
 	switch {
 	case l.Mapping == nil:
@@ -127,6 +126,16 @@ func (l Last) Choose(e Export) (Choice, error) {
 		c.Warning = describe(l.Name) + " of the last import no longer applies, because the home's table.toml comes first"
 	}
 	return c, nil
+}
+
+// withEncoding completes a choice by the export's encoding.
+func (e Export) withEncoding(c Choice) Choice {
+	own := c.Mapping.Encoding
+	if named := cmp.Or(e.Encoding, own, e.Usual); !strings.EqualFold(cmp.Or(named, table.UTF8), cmp.Or(own, table.UTF8)) {
+		c.Encoding = strings.ToLower(named)
+		c.Mapping.Encoding = c.Encoding
+	}
+	return c
 }
 
 // inherit applies the rules 3 and 4.
@@ -160,6 +169,7 @@ func (l Last) inherit(e Export) (Choice, error) {
 		return none, nil
 	}
 
+	c = e.withEncoding(c)
 	m := c.Mapping
 	m.File = plain.File
 	m.Folder = plain.Folder

@@ -2,6 +2,7 @@ package packcheck
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -81,6 +82,9 @@ func (p *Patients) classifyRows(name string, data []byte) Content {
 
 	// Reading it as a table decodes workbooks and other encodings, and finds columns that were moved or left out.
 	packed, err := table.ReadLines(data, &table.Mapping{Row: "all"})
+	if _, is := errors.AsType[*table.NotUTF8Error](err); is { // no file may escape the search, and this encoding reads any bytes
+		packed, err = table.ReadLines(data, &table.Mapping{Row: "all", Encoding: "windows-1252"})
+	}
 	if err != nil || len(packed.Rows) == 0 {
 		return nothing
 	}

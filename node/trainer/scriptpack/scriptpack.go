@@ -31,6 +31,7 @@ type Request struct {
 	Settings []string // as NAME=VALUE
 
 	Tables     []string       // the hospitals' tables or folders, as the user has named them
+	Encoding   string         // of Tables, and of the file that the program opens
 	Own        *table.Mapping // the author's table, if Tables lacks it
 	Dictionary *table.Dictionary
 
@@ -251,7 +252,7 @@ func (r Request) findData(ctx context.Context, s *source, p *Pack) error {
 
 	// The script was written for the file at that path, whose layout may differ from that of the hospital's export.
 	if _, err := os.Stat(file); err == nil && !isSameFile(file, own.Path()) && own.Columns == nil {
-		own = &table.Mapping{File: file}
+		own = &table.Mapping{File: file, Encoding: r.Encoding}
 	}
 	spec, found, err := reads.Describe(ctx, at, *own, r.Dictionary)
 	if err != nil {
@@ -291,7 +292,7 @@ func (r Request) ownTable() *table.Mapping {
 	if r.Own != nil || len(r.Tables) == 0 {
 		return r.Own
 	}
-	m, _ := table.MappingOf(r.Tables[0]) // the caller has read it
+	m, _ := table.MappingIn(r.Tables[0], r.Encoding) // the caller has read it
 	return m
 }
 

@@ -74,6 +74,14 @@ func OptionalHomeFlag(cmd *cobra.Command, home *string) {
 	cmd.Flags().StringVar(home, "home", "", "the node's home directory (or set HOSPITAL_NODE_HOME)")
 }
 
+// EncodingUsage describes --encoding.
+const EncodingUsage = "encoding of a table that is not UTF-8, such as windows-1252"
+
+// EncodingFlag defines --encoding, which every command with a table has.
+func EncodingFlag(cmd *cobra.Command, encoding *string) {
+	cmd.Flags().StringVar(encoding, "encoding", "", EncodingUsage)
+}
+
 // CheckHome refuses a command without the home that it needs.
 func CheckHome(cmd *cobra.Command) error {
 	if flag := cmd.Flags().Lookup("home"); flag != nil && flag.Value.String() == "" {

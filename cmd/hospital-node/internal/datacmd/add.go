@@ -42,7 +42,7 @@ type dataAddReport struct {
 
 func newDataAdd(a *cli.App) *cobra.Command {
 	var home string
-	var plain bool
+	var source tables.Import
 	cmd := &cobra.Command{
 		Use:   "add [FILE]",
 		Short: "Import this hospital's table for future studies",
@@ -52,41 +52,40 @@ func newDataAdd(a *cli.App) *cobra.Command {
 			"table that earlier studies used, because comparing results could then reveal them.\n\n" +
 			"The columns are read by the mapping that is named, or else by the home's table.toml, or else by the\n" +
 			"mapping that was last named, as its file now stands, for as long as the columns that it reads exist.\n" +
-			"If that file is gone, the last import's copy of it is used.",
+			"If that file is gone, the last import's copy of it is used. Later imports keep --encoding.",
 		Example: "  hospital-node data add --home north export.csv",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return cli.BadInput(fmt.Errorf("a hospital has one table: name one file"))
 			}
-			if plain && (len(args) == 0 || strings.EqualFold(filepath.Ext(args[0]), ".toml")) {
+			if source.IsPlain && (len(args) == 0 || strings.EqualFold(filepath.Ext(args[0]), ".toml")) {
 				return cli.BadInput(fmt.Errorf("--plain reads a table without a mapping: name the file that has the rows"))
 			}
 			return nil
 		},
 		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
-			return addData(cmd.Context(), a, home, append(args, "")[0], plain)
+			source.File = append(args, "")[0]
+			return addData(cmd.Context(), a, home, source)
 		}),
 	}
 	cli.HomeFlag(cmd, &home)
-	cmd.Flags().BoolVar(&plain, "plain", false, "read FILE without any mapping")
+	cli.EncodingFlag(cmd, &source.Encoding)
+	cmd.Flags().BoolVar(&source.IsPlain, "plain", false, "read FILE without any mapping")
 	return cmd
 }
 
-func addData(ctx context.Context, a *cli.App, home, file string, plain bool) (*dataAddReport, error) {
+func addData(ctx context.Context, a *cli.App, home string, source tables.Import) (*dataAddReport, error) {
 	r := &dataAddReport{}
 	last, hadTable := snapshot.Current(home)
 	if hadTable { // the import may remove it
 		r.Before = snapshot.CountPatients(ctx, last)
 	}
 
-	if plain {
-		ctx = mappings.WithPlain(ctx)
-	}
-	added, err := tables.Add(ctx, home, file)
+	added, err := source.Add(ctx, home)
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}
-	if other := otherSource(home, file); other != "" {
+	if other := otherSource(home, source.File); other != "" {
 		a.Progressf("The configured source is still %s: without a file, `data check` and `data add` read that one.", other)
 	}
 
@@ -139,6 +138,9 @@ func printMapping(a *cli.App, c mappings.Choice) {
 		a.Warnf("%s.", c.Warning)
 	}
 	a.Printf("%s\n", c)
+	if c.Encoding != "" {
+		a.Printf("Text without a byte order mark is read as %s, until --encoding names another encoding.\n", c.Encoding)
+	}
 }
 
 func (r *dataAddReport) describePatients() string {

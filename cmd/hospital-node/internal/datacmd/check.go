@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 
 	"github.com/spf13/cobra"
@@ -18,6 +17,7 @@ import (
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/roster"
+	"consilium/node/tables"
 	"consilium/node/tables/mappings"
 	"consilium/node/tables/snapshot"
 )
@@ -29,6 +29,7 @@ type CheckFlags struct {
 	dictionary string
 	study      string
 	Data       string
+	encoding   string
 	show       bool
 }
 
@@ -52,6 +53,7 @@ func newDataCheck(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.study, "study", "",
 		"a proposed study or a study file: check that it can run here, and which rows it uses")
 	flags.StringVar(&f.Data, "data", "", "a CSV file or a folder of images, instead of what table.toml names")
+	cli.EncodingFlag(cmd, &f.encoding)
 	flags.BoolVar(&f.show, "show", false, "also print values that fewer than 5 patients have")
 	return cmd
 }
@@ -200,15 +202,16 @@ func chooseMapping(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Mappi
 	}
 
 	last := snapshot.Last(f.Home)
-	export := mappings.Export{Found: found}
-	if found.Name == "" && last.Mapping != nil {
-		if info, err := os.Stat(found.Mapping.Path()); err != nil || !info.Mode().IsRegular() { // a pipe can be read only once
-			return found.Mapping, nil
-		}
+	export := mappings.Export{Found: found, Encoding: f.encoding}
+	switch isRegular := len(found.Mapping.Command) == 0 && cli.IsRegularFile(found.Mapping.Path()); {
+	case last.Mapping != nil && isRegular:
 		if export.Rows, err = found.Mapping.Load(ctx); err != nil {
 			return nil, err
 		}
+	case found.Name == "": // a pipe can be read only once, so it inherits no mapping
+		last = mappings.Last{}
 	}
+	export.Usual = tables.EncodingFor(f.Home, export.Rows)
 
 	choice, err := last.Choose(export)
 	if err == nil && (choice.Reused || choice.Warning != "") {

@@ -16,6 +16,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node/policy"
+	"consilium/node/tables"
 	"consilium/node/tables/mappings"
 )
 
@@ -25,6 +26,7 @@ type dataDescribeFlags struct {
 	study      string
 	home       string
 	out        string
+	encoding   string
 }
 
 type dataDescribeReport struct {
@@ -68,6 +70,7 @@ func newDataDescribe(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.dictionary, "dictionary", "", "an existing dictionary to map the table to")
 	flags.StringVar(&f.study, "study", "", "a proposed study or a study file to map the table to")
 	cli.OptionalHomeFlag(cmd, &f.home)
+	cli.EncodingFlag(cmd, &f.encoding)
 	flags.StringVar(&f.out, "out", ".", "folder for the drafts (default: the home, or here)")
 	return cmd
 }
@@ -119,10 +122,11 @@ func describeData(ctx context.Context, _ *cli.App, f *dataDescribeFlags) (*dataD
 		}
 	}
 
-	m, err := table.MappingOf(f.file)
+	m, err := table.MappingIn(f.file, f.encoding)
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}
+	m.Encoding = cmp.Or(m.Encoding, tables.EncodingFor(f.home, nil))
 	if err := m.In(f.out); err != nil {
 		return nil, err
 	}

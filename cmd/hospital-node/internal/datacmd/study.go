@@ -74,7 +74,7 @@ func describeForStudy(ctx context.Context, a *cli.App, f *dataDescribeFlags) (*d
 	d := all.Only(used)
 	d.Populations = population
 
-	m, err := chooseMapping(ctx, a, &CheckFlags{Home: f.home, Data: f.file})
+	m, err := chooseMapping(ctx, a, &CheckFlags{Home: f.home, Data: f.file, encoding: f.encoding})
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}
@@ -175,7 +175,7 @@ func (f *CheckFlags) source() string {
 func (f *CheckFlags) repeatCommand() string {
 	text := "hospital-node data check"
 	for _, flag := range [][2]string{{"home", f.Home}, {"table", f.Table}, {"dictionary", f.dictionary}, {"study", f.study},
-		{"data", f.Data}} {
+		{"data", f.Data}, {"encoding", f.encoding}} {
 		if flag[1] != "" {
 			text += " --" + flag[0] + " " + words.Shell(flag[1])
 		}

@@ -46,9 +46,9 @@ func Create(dir string, s node.Settings, writeSettings func() error) (*identity.
 
 // Setup says how Prepare gets a home ready.
 type Setup struct {
-	Table  string       // the file to import, or ""
-	Create func() error // makes a home that has no key yet
-	Reuse  func() error // changes the settings of a home that has one
+	Table  tables.Import // without a File, nothing is imported
+	Create func() error  // makes a home that has no key yet
+	Reuse  func() error  // changes the settings of a home that has one
 }
 
 // Prepare creates or reuses a home for Found or Join, and imports the table. It holds the home's lock until the caller calls end with
@@ -79,8 +79,8 @@ func Prepare(ctx context.Context, dir string, s Setup) (end func(error) error, e
 	if !isNew {
 		err = s.Reuse()
 	}
-	if err == nil && s.Table != "" {
-		if _, err = tables.Add(ctx, dir, s.Table); err != nil {
+	if err == nil && s.Table.File != "" {
+		if _, err = s.Table.Add(ctx, dir); err != nil {
 			err = &InputError{err}
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"
+	"consilium/node/tables"
 )
 
 // initListen is where a home listens unless `init` is told otherwise.
@@ -23,6 +24,7 @@ type initFlags struct {
 	home      string
 	name      string
 	data      string
+	encoding  string
 	proxy     string
 	listen    []string
 	addresses []string
@@ -72,6 +74,7 @@ func newInit(a *cli.App) *cobra.Command {
 	flags.BoolVar(&f.outbound, "outbound", false, "accept no inbound connections: this hospital dials the others and needs no address")
 	flags.BoolVar(&f.relay, "relay", false, "relay connections between members that accept no inbound connections")
 	flags.StringVar(&f.data, "data", "", "this hospital's table, which the node reads when it runs")
+	cli.EncodingFlag(cmd, &f.encoding)
 	proxyFlag(cmd, &f.proxy)
 	return cmd
 }
@@ -116,7 +119,12 @@ func initHome(a *cli.App, f *initFlags) (*initReport, error) {
 		return nil, err
 	}
 
-	id, err := home.Create(f.home, c, func() error { return f.writeSettings(a, before, c) })
+	id, err := home.Create(f.home, c, func() error {
+		if err := tables.RememberEncoding(f.home, f.encoding); err != nil {
+			return cli.BadInput(err)
+		}
+		return f.writeSettings(a, before, c)
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -97,6 +97,7 @@ func (f *foundFlags) checkArgs(cmd *cobra.Command, args []string) error {
 func memberFlags(cmd *cobra.Command, f *initFlags) {
 	flags := cmd.Flags()
 	flags.StringVar(&f.data, "data", "", "this hospital's table: a CSV file, a workbook or a table.toml")
+	cli.EncodingFlag(cmd, &f.encoding)
 	flags.StringArrayVar(&f.addresses, "address", nil,
 		"HOST:PORT or multiaddress at which others reach this hospital; repeatable (default: outbound connections only)")
 	flags.StringArrayVar(&f.listen, "listen", nil, "multiaddress to listen on; repeatable (default: the port of --address)")
@@ -175,8 +176,8 @@ func prepareHome(ctx context.Context, a *cli.App, f *initFlags) (end func(error)
 		return nil, err
 	}
 
-	table := f.data
-	if strings.EqualFold(filepath.Ext(table), ".toml") {
+	source := tables.Import{File: f.data, Encoding: f.encoding}
+	if strings.EqualFold(filepath.Ext(f.data), ".toml") {
 		f.data = "" // data in config.toml names a file of rows, never a table.toml
 	}
 	f.member = true
@@ -187,7 +188,7 @@ func prepareHome(ctx context.Context, a *cli.App, f *initFlags) (end func(error)
 	}
 
 	return home.Prepare(ctx, f.home, home.Setup{
-		Table:  table,
+		Table:  source,
 		Create: func() error { _, err := initHome(a, f); return err },
 		Reuse:  func() error { return f.changeHome(a) },
 	})

@@ -30,6 +30,7 @@ type predictFlags struct {
 	time     *float64 // nil: the hazard ratio, and not a risk
 	clip     bool
 	mapping  string
+	encoding string
 	typed    string // the flags, each after a blank
 
 	mappingWarning  string // that the mapping of the last import does not apply
@@ -105,6 +106,7 @@ func NewPredict(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&f.program, "program", "", "with the folder of a program's demo: the command that trained the model, as for demo")
 	cmd.Flags().StringVar(&f.out, "out", "", "file for the rows with their predictions (default: standard output)")
 	cmd.Flags().StringVar(&f.mapping, "mapping", "", "the table.toml by which FILE is read, instead of the home's mapping")
+	cli.EncodingFlag(cmd, &f.encoding)
 	cmd.Flags().Float64Var(&time, "time", 0, "for a Cox model without strata: predict the risk of the event up to this time")
 	cmd.Flags().BoolVar(&f.clip, "clip", false, "score a value out of range as the nearer end of the range, and mark its row in a column clipped")
 	return cmd

@@ -23,7 +23,7 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 
 	last := snapshot.Last(f.home)
 	if f.patients == cli.StdinName {
-		return loadFromStdin(a, last)
+		return f.loadFromStdin(a, last)
 	}
 
 	found, err := f.findMapping()
@@ -36,7 +36,8 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 		return nil, nil, err
 	}
 
-	choice, err := last.Choose(mappings.Export{Found: found, Rows: data, Needed: namesRead(d, inputs), Dictionary: d.Only(inputs)})
+	export := mappings.Export{Found: found, Rows: data, Encoding: f.encoding, Needed: namesRead(d, inputs), Dictionary: d.Only(inputs)}
+	choice, err := last.Choose(export)
 	if ambiguous, is := errors.AsType[*mappings.AmbiguousError](err); is {
 		return nil, nil, fmt.Errorf("%w. %s", err, f.describeReadings(ambiguous.Path, nil))
 	}
@@ -85,7 +86,7 @@ func (f *predictFlags) findMapping() (mappings.Choice, error) {
 }
 
 // loadFromStdin reads patients whose columns have the dictionary's names and units, whatever the home's own table has.
-func loadFromStdin(a *cli.App, last mappings.Last) (*table.Mapping, []byte, error) {
+func (f *predictFlags) loadFromStdin(a *cli.App, last mappings.Last) (*table.Mapping, []byte, error) {
 	data, err := table.LoadFrom(a.Stdin)
 	if err != nil {
 		return nil, nil, fmt.Errorf("standard input: %w", err)
@@ -95,7 +96,7 @@ func loadFromStdin(a *cli.App, last mappings.Last) (*table.Mapping, []byte, erro
 	}
 
 	// A client often asks about a patient with average values, who must not be taken for a row of means.
-	return &table.Mapping{File: "standard input", Lenient: true, Totals: "keep"}, data, nil
+	return &table.Mapping{File: "standard input", Encoding: f.encoding, Lenient: true, Totals: "keep"}, data, nil
 }
 
 // namesRead returns the names that a mapping may define for some inputs: those of their variables, and those in the variables' expressions.

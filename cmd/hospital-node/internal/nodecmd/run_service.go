@@ -39,8 +39,8 @@ func runService(ctx context.Context, a *cli.App, f *runFlags) (*daemon.Report, e
 	stopMonitor := node.MonitorStart(settings.Metrics)
 	defer stopMonitor()
 
-	if f.data != "" {
-		added, err := tables.Add(ctx, f.home, f.data)
+	if f.data != "" || f.encoding != "" {
+		added, err := tables.Import{File: f.data, Encoding: f.encoding}.Add(ctx, f.home)
 		if err != nil {
 			return nil, cli.BadInput(err)
 		}

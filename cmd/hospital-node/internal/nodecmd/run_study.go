@@ -35,17 +35,18 @@ import (
 )
 
 type runFlags struct {
-	home    string
-	roster  string
-	study   string
-	data    string
-	listen  []string
-	timeout time.Duration
-	serve   bool
-	sitOut  bool
-	wait    bool
-	approve []string
-	control int
+	home     string
+	roster   string
+	study    string
+	data     string
+	encoding string
+	listen   []string
+	timeout  time.Duration
+	serve    bool
+	sitOut   bool
+	wait     bool
+	approve  []string
+	control  int
 }
 
 // NewRun returns the command `run`.
@@ -69,6 +70,7 @@ func NewRun(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.study, "study", "", "run only this study file, and exit when it ends")
 	flags.StringVar(&f.data, "data", "",
 		"this hospital's table (default: data in config.toml, for questions file in table.toml; invented for task synthetic)")
+	cli.EncodingFlag(cmd, &f.encoding)
 	flags.StringArrayVar(&f.listen, "listen", nil, "multiaddress to listen on; repeatable (default: listen in config.toml)")
 	flags.DurationVar(&f.timeout, "timeout", 0, "give up when a round takes longer, such as 10m (default: no limit)")
 	flags.BoolVar(&f.serve, "serve", false, "keep running after the study, to serve hospitals that come late")
@@ -256,6 +258,9 @@ func (f *runFlags) job(ctx context.Context, place job.Place, s *study.Study) (*j
 		if !slices.Contains(s.Reveals, name) {
 			return nil, fmt.Errorf("--approve %s: study %s does not say reveals = [%q]", name, s.Name, name)
 		}
+	}
+	if err := tables.RememberEncoding(f.home, f.encoding); err != nil {
+		return nil, cli.BadInput(err)
 	}
 	file, err := tables.Source(f.home, f.data)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 
 // searchPack looks for the patients of some tables in a pack whose binary files are in dir. files names the tables as a user does,
 // and parsed has them as a program receives them. The warnings include those of the findings.
-func searchPack(ctx context.Context, b *trainer.Bundle, dir string, files []string, parsed []*table.Table) (
+func (f *CheckFlags) searchPack(ctx context.Context, b *trainer.Bundle, dir string, files []string, parsed []*table.Table) (
 	found packcheck.Findings, warnings []string, err error,
 ) {
 	var patients packcheck.Patients
@@ -26,7 +26,7 @@ func searchPack(ctx context.Context, b *trainer.Bundle, dir string, files []stri
 			continue
 		}
 
-		m, err := table.MappingOf(file)
+		m, err := table.MappingIn(file, f.Encoding)
 		if err == nil {
 			err = patients.AddExport(ctx, m)
 		}

@@ -124,6 +124,7 @@ func newProgramCheck(a *cli.App) *cobra.Command {
 	}
 	flags := cmd.Flags()
 	flags.StringVar(&f.table, "table", "", "table for the program: a CSV file, a table.toml, or a folder of images")
+	cli.EncodingFlag(cmd, &f.Encoding)
 	flags.StringVar(&f.dictionary, "dictionary", "", "dictionary of the table's variables (default: drafted from it)")
 	flags.StringVar(&f.Reads, "reads", "", "the relative path at which the program opens its table, or its folder of data")
 	flags.StringVar(&f.folder, "folder", "", "folder of data for the program (default: the one at --reads, or that of the study's approval)")
@@ -171,7 +172,7 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	var parsed []*table.Table
 	if f.table != "" {
 		exports = []string{f.table}
-		whole, err := testnet.FileTables(ctx, f.dictionary, exports, 1, testnet.Asked{Strict: true})
+		whole, err := testnet.FileTables(ctx, f.dictionary, exports, 1, testnet.Asked{Strict: true, Encoding: f.Encoding})
 		if err != nil {
 			return nil, err
 		}
@@ -240,7 +241,7 @@ func (f *CheckFlags) packAndTry(ctx context.Context, a *cli.App, exports []strin
 	}
 	a.Printf("%s", packcheck.List(b))
 
-	found, packWarnings, err := searchPack(ctx, b, ".", exports, parsed)
+	found, packWarnings, err := f.searchPack(ctx, b, ".", exports, parsed)
 	if err := cmp.Or(err, found.Err()); err != nil {
 		return nil, nil, cli.BadInput(err)
 	}

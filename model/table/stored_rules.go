@@ -4,13 +4,37 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/unicode"
+
 	"consilium/model/heading"
 )
 
-// This file pairs columns as releases up to 0.12.0 did, for the studies that they began and the runs that they saved.
+// This file reads snapshots by the rules under which they were taken, or under which their study began.
 
-// columnsOf0120 returns the columns with a target's name in any letter case, or else those from which its variable was drafted.
-func (o *loader) columnsOf0120(t *target) []int {
+// decodeUnchecked is [decode] for a snapshot of a release up to 0.17.0, in which a byte order mark overrides nothing, and damaged UTF-8
+// becomes U+FFFD. Patients are known by a hash of their cells, so these must not change.
+func decodeUnchecked(data []byte, named encoding.Encoding) (text []byte, err error) {
+	if named == unicode.UTF8 {
+		text = bytes.ToValidUTF8(data, []byte("\ufffd"))
+	} else {
+		text, err = named.NewDecoder().Bytes(data)
+	}
+	return bytes.TrimPrefix(text, []byte("\ufeff")), err
+}
+
+// TextOf returns the undecoded text in a file, which may be compressed. It returns nil for a workbook, and for a damaged archive.
+func TextOf(data []byte) []byte {
+	data, err := unpack(data, &Mapping{})
+	if err != nil || isWorkbook(data) {
+		return nil
+	}
+	return data
+}
+
+// columnsByName pairs columns by the rules before [reading.Closeness]. It returns those with a target's name in any letter case, or else
+// those from which its variable was drafted.
+func (o *loader) columnsByName(t *target) []int {
 	named := o.sheet.columns[t.name]
 	if named == nil {
 		named = o.sheet.columnsWhere(func(header string) bool { return heading.FoldCase(header) == heading.FoldCase(t.name) })
@@ -21,16 +45,16 @@ func (o *loader) columnsOf0120(t *target) []int {
 
 	isNamed := func(at int) bool { return slices.Contains(named, at) }
 	ownsNamed := func(twin Variable) bool {
-		return twin.Name != t.name && slices.ContainsFunc(o.sheet.originsOf0120(&twin), isNamed)
+		return twin.Name != t.name && slices.ContainsFunc(o.sheet.originsOf(&twin), isNamed)
 	}
-	origins := o.sheet.originsOf0120(t.variable)
+	origins := o.sheet.originsOf(t.variable)
 	if origins != nil && !slices.Equal(origins, named) && (named == nil || slices.ContainsFunc(o.dictionary.Variables, ownsNamed)) {
 		return origins
 	}
 	return named
 }
 
-func (s *sheet) originsOf0120(v *Variable) []int {
+func (s *sheet) originsOf(v *Variable) []int {
 	name := heading.VariableName(v.Name)
 	firstWord, _, _ := strings.Cut(v.Label, " ")
 	where := func(fits func(heading.Heading) bool) []int {

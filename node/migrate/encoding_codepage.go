@@ -1,4 +1,4 @@
-package table
+package migrate
 
 import (
 	"bytes"
@@ -113,23 +113,6 @@ func guessCodePage(text []byte) string {
 	return best
 }
 
-// fitsWestern reports whether every byte of a text is ASCII, or else in windows-1252 a symbol or a letter of one and the same language.
-func fitsWestern(text []byte) bool {
-	return slices.ContainsFunc(codePages, func(p codePage) bool {
-		isForeign := func(c byte) bool { return c >= 0x80 && p.score(p.page.DecodeByte(c)) == 0 }
-		return p.page == charmap.Windows1252 && !slices.ContainsFunc(text, isForeign)
-	})
-}
-
-// asWestern returns what a text that was decoded by one of the codePages would be in windows-1252.
-func asWestern(text, encoding string) string {
-	used := codePages[slices.IndexFunc(codePages, func(p codePage) bool { return p.name == encoding })]
-	return strings.Map(func(r rune) rune {
-		c, _ := used.page.EncodeRune(r) // it has come from that page
-		return charmap.Windows1252.DecodeByte(c)
-	}, text)
-}
-
 // score rates a decoded character for the page's language: 0 if it is foreign, a little less than 1 for capitals and symbols, and more
 // for the frequent letters that tell Greek and Cyrillic pages apart.
 func (p *codePage) score(r rune) float64 {
@@ -144,48 +127,4 @@ func (p *codePage) score(r rune) float64 {
 		return 0.9
 	}
 	return 1
-}
-
-// expectedTexts returns texts with letters beyond ASCII that the dictionary and table.toml expect in the file. d may be nil.
-func expectedTexts(m *Mapping, d *Dictionary) []string {
-	if d == nil {
-		return nil
-	}
-
-	var texts []string
-	for _, v := range d.Variables {
-		texts = append(append(append(texts, v.Name, m.Column[v.Name]), v.Levels...), v.Codes...)
-		texts = append(texts, sortedKeys(m.Recode[v.Name])...)
-	}
-	texts = slices.DeleteFunc(texts, func(text string) bool {
-		return !strings.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII })
-	})
-	return texts[:min(len(texts), 200)]
-}
-
-// matchingCodePage returns the code page in which the most texts occur near the beginning of the file. The guess wins a tie.
-func matchingCodePage(data []byte, guess string, texts []string) string {
-	data = data[:min(len(data), 1<<18)]
-	occurs := map[string]bool{}
-	matches := map[string]int{}
-	for _, p := range codePages {
-		matches[p.name] = 0
-		for _, text := range texts {
-			encoded, err := p.page.NewEncoder().String(text)
-			if _, searched := occurs[encoded]; err == nil && !searched {
-				occurs[encoded] = bytes.Contains(data, []byte(encoded))
-			}
-			if err == nil && occurs[encoded] {
-				matches[p.name]++
-			}
-		}
-	}
-
-	best := guess
-	for _, p := range codePages {
-		if matches[p.name] > matches[best] {
-			best = p.name
-		}
-	}
-	return best
 }

@@ -38,7 +38,7 @@ func TestOnlyAHomeThatHasUsedRoundedNumbersKeepsThem(t *testing.T) {
 		"rounded by 0.14.0":    {long, "3", false, true},
 		"short numbers":        {1001, "3", false, false},
 		"an unknown snapshot":  {1001, "3", true, true},
-		"all digits, and gone": {long, studyReader, true, false},
+		"all digits, and gone": {long, "4", true, false},
 	} {
 		home := t.TempDir()
 		earlier, later := filepath.Join(home, "studies", "a"), filepath.Join(home, "studies", "b")

@@ -11,19 +11,16 @@ import (
 // Releases up to 0.14.0 identified a workbook's patients by 15 digits of their numbers. A home whose studies have used such numbers goes on
 // rounding, since its patients would otherwise change between training and test. Every other home takes all digits.
 
-// roundingReader replaces studyReader in such a home.
-const roundingReader = "3"
-
 // roundsPatients reports whether the table's study, or else a new study of its home, rounds the patients' numbers.
 func (t Table) roundsPatients() bool {
-	if t.reader != "" {
-		return t.reader != studyReader
+	if t.rules != 0 && !t.begunEarlier {
+		return t.rules.Lack(reading.AllDigits)
 	}
 
 	// The first study that takes all digits settles it, whichever snapshots are removed later.
 	readers, _ := durable.Glob(t.home, "studies/*/"+readerFile) // inUse meets the same error
 	for _, file := range readers {
-		if reader, _ := os.ReadFile(file); string(reader) == studyReader {
+		if rules, _ := readRules(file); !rules.Lack(reading.AllDigits) {
 			return false
 		}
 	}
