@@ -1,8 +1,6 @@
 package migrate
 
 import (
-	"bytes"
-	"slices"
 	"strings"
 	"unicode"
 

@@ -5,6 +5,7 @@ import (
 	"unicode/utf8"
 
 	"consilium/internal/base/durable"
+	"consilium/model/reading"
 	"consilium/model/table"
 )
 
