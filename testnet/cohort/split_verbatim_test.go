@@ -29,7 +29,7 @@ func TestVerbatimPartsHaveTheLinesOfTheirHospitalsPatients(t *testing.T) {
 		require.NoError(t, os.WriteFile(c.file, text, 0o600))
 
 		for _, split := range []string{"", "ill:0.5"} {
-			about := Asked{Split: split, Seed: 1}
+			about := Asked{Split: split, Seed: 1, Encoding: "windows-1252"}
 			hospitals, err := FromFiles(t.Context(), "", []string{c.file}, 3, about)
 			require.NoError(t, err)
 			parts, err := SplitVerbatim(t.Context(), t.TempDir(), "", c.file, 3, about)

@@ -103,6 +103,7 @@ func TestRowsAreFoundHoweverTheyAreWritten(t *testing.T) {
 		"blanked.csv":   header + rewrite(rows[:6], ",$2,$3,$4\n"),
 		"german.csv":    "age;marker;ill;days\n" + strings.ReplaceAll(rewrite(sample, "$1;$2;$3;$4\n"), ".", ","),
 		"columns.tsv":   "days\tage\tmarker\n" + rewrite(rows[:6], "$4\t$1\t$2\n"),
+		"western.tsv":   "Gr\xf6\xdfe\tdays\tage\tmarker\n" + rewrite(rows[:6], "x\t$4\t$1\t$2\n"),
 		"train.py":      "import consilium\nROWS = [" + rewrite(sample, "($1, $2, '$3', $4), ") + "]\n",
 		"records.jsonl": rewrite(sample, `{"age": $1, "marker": $2, "ill": "$3", "days": $4}`+"\n"),
 		"head.ipynb":    fmt.Sprintf(`{"text": %q}`, join(sample)),
