@@ -182,27 +182,21 @@ func TestAnUnconvergedNetworkSaysSo(t *testing.T) {
 	}
 }
 
-// TestATrainingOfAnEarlierReleaseConverges continues from what release 0.3.0 stored: weights after plain gradient steps from 0, or after
-// Adam's steps together with a best model, and none of the newer keys.
-func TestATrainingOfAnEarlierReleaseConverges(t *testing.T) {
+func TestATrainingDoesNotGoOnFromTheStepsOfRelease030(t *testing.T) {
 	tables := similarHospitals(1, 2000, 1, 0.04)
-	c := Context{Dictionary: riskFactors}
-	for then, now := range map[string]string{
-		`, optimizer = "sgd"`:                              "",
-		`, rate = 0.01, optimizer = "adam", best = "loss"`: `, optimizer = "adam"`,
-	} {
-		earlier := question(t, "nnet(died ~ age + marker, rounds = 150"+then+")", c)
-		known := learnUntil(t, earlier, tables, func(known Known) bool { return known["weights"] != nil })
-		known["weights"] = make([]float64, 3)
-		known = continueUntil(t, earlier, known, tables, func(known Known) bool { return known["round"][0] == 20 })
-		for _, key := range []string{"training patients", "classes", "loss change", "expected", "best expected"} {
-			delete(known, key)
-		}
+	for _, options := range []string{"", `, optimizer = "adam"`, `, optimizer = "carried-lbfgs"`, ", hidden = 2"} {
+		q := Together{question(t, "nnet(died ~ age + marker, rounds = 30"+options+")", Context{Dictionary: riskFactors})}
+		state := func(own Known) Known { return q.With(Known{}, 0, own) }
+		own := learnUntil(t, q[0], tables, func(own Known) bool {
+			if err := q.CheckResumable(state(own)); err != nil {
+				t.Fatalf("today's training with %q: %v", options, err)
+			}
+			return own["round"] != nil && own["round"][0] == 3
+		})
 
-		q := question(t, "nnet(died ~ age + marker, rounds = 150"+now+")", c)
-		a := q.Answer(continueUntil(t, q, known, tables, func(Known) bool { return false }))[0]
-		if expected, observed, _ := judge(a.Model, trainingSets(tables)); !(math.Abs(expected/observed-1) <= 0.05) {
-			t.Errorf("begun with%s: %.1f events expected, %v observed. %s", then, expected, observed, a.Note)
+		delete(own, "loss change")
+		if q.CheckResumable(state(own)) == nil {
+			t.Errorf("a training with %q goes on", options)
 		}
 	}
 }

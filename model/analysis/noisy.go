@@ -78,6 +78,16 @@ func (n *Noisy) Next(known Known) (parts []Hidden) {
 	return parts
 }
 
+// CheckResumable returns [ErrOutdated] if a question needs another sum, and it is unknown what its earlier ones have cost.
+func (n *Noisy) CheckResumable(known Known) error {
+	for i, own := range n.questions.parts(known) {
+		if dp.IsOutdated(own) && n.sum(i, own) != nil {
+			return ErrOutdated
+		}
+	}
+	return nil
+}
+
 // NoisyRounds is how many sums questions with noise take at most. A logistic regression can take that many: one for the count, three for
 // the scales, one for the second moments, and six Newton steps.
 const NoisyRounds = 11

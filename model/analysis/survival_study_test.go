@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -326,9 +325,8 @@ func TestCalendarGridOfEarlierReleases(t *testing.T) {
 		t.Errorf("a finished study is read as %v", got)
 	}
 
-	interrupted := Together{curves, other}
-	if got, want := resume(t, interrupted, tables, stored), learn(t, interrupted, tables); !reflect.DeepEqual(got, want) {
-		t.Errorf("an interrupted study ends with %v, and a new one with %v", got, want)
+	if err := (Together{curves, other}).CheckResumable(stored); err == nil || finished.CheckResumable(stored) != nil {
+		t.Errorf("only an interrupted study cannot go on: %v", err)
 	}
 }
 

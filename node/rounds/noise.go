@@ -56,7 +56,7 @@ func (q NoisyQuestions) parts(state []byte) ([]analysis.Hidden, error) {
 	if err := known.UnmarshalBinary(state); err != nil {
 		return nil, err
 	}
-	return q.Ask.Next(known), nil
+	return q.Ask.Next(known), q.Ask.CheckResumable(known)
 }
 
 // sampler is a Work whose noisy steps are sums over secret random samples of the patients. For these steps the node calls

@@ -6,6 +6,7 @@ import (
 
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
+	"consilium/model/analysis"
 	"consilium/node"
 	"consilium/node/budget"
 	"consilium/node/mpc"
@@ -59,6 +60,8 @@ func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
 		h.withdraw(study, err, bug.Error())
 	case errors.Is(err, binding.ErrOtherTable):
 		h.withdraw(study, err, err.Error())
+	case errors.Is(err, analysis.ErrOutdated):
+		h.withdraw(study, err, analysis.ErrOutdated.Error())
 	case errors.As(err, &spent):
 		h.withdraw(study, err, "the privacy budget does not cover it")
 	case errors.As(err, &set) && !set.Waits(), errors.As(err, new(*repeat.CarryError)):

@@ -102,17 +102,8 @@ func (f Regression) Sum(state engine.State) *BoundedSum {
 
 func (f Regression) Learn(state engine.State, values []float64, sd float64) engine.State {
 	stage := f.stage(state)
-	spent := spentShare(state) + stage.sum(state).Share
+	spent := state.Scalar(keySpent) + stage.sum(state).Share
 	return stage.learn(state, values, sd).With(keySpent, spent)
-}
-
-// spentShare returns the share of the question's budget that its sums have used so far.
-func spentShare(state engine.State) float64 {
-	// Scales without a record of what was spent are those of a fit that version 0.2.0 began.
-	if state[keySpent] == nil && state[keyScales] != nil {
-		return legacyShare
-	}
-	return state.Scalar(keySpent)
 }
 
 // LastSum returns the final sum of derivatives, which is the longest.

@@ -86,7 +86,7 @@ func (f Regression) linearSum(state engine.State) *BoundedSum {
 	length := math.Sqrt(state.Scalar(keyRowBound))
 	s := &BoundedSum{
 		Length:      k + 2*cholesky.TriangleLength(k) + 1,
-		Share:       1 - spentShare(state),
+		Share:       1 - state.Scalar(keySpent),
 		Sensitivity: length * norm(1, linearHessianPart, linearVariancePart, linearClippedPart),
 	}
 

@@ -51,7 +51,7 @@ type noisyDerivatives struct {
 func (f Regression) logisticSum(state engine.State) *BoundedSum {
 	k := f.size()
 	bound := state.Scalar(keyRowBound)
-	s := &BoundedSum{Length: k + 2*cholesky.TriangleLength(k), Share: 1 - spentShare(state), Sensitivity: math.Sqrt(bound)}
+	s := &BoundedSum{Length: k + 2*cholesky.TriangleLength(k), Share: 1 - state.Scalar(keySpent), Sensitivity: math.Sqrt(bound)}
 	if state[keyNear] == nil {
 		s.Share = approachShares[len(f.history(state))]
 	}
@@ -189,7 +189,7 @@ func (f Regression) learnLogistic(state engine.State, values []float64, sd float
 	// plus that of the noise, which falls in proportion to the share of the budget.
 	trace, frobenius := inverseNorms(s.factors)
 	remainder := s.variance * trace / 2
-	lastVariance := 1/frobenius + float64(sd*sd*share/(1-spentShare(state)-share))
+	lastVariance := 1/frobenius + float64(sd*sd*share/(1-state.Scalar(keySpent)-share))
 	near := norm(s.step...) <= 1 && remainder < maxRemainder/2*math.Sqrt(lastVariance)
 	if near || len(f.history(state)) == len(approachShares) {
 		state = state.With(keyNear, 1)

@@ -13,9 +13,8 @@ import (
 
 // This file reads the noisy regressions of release 0.2.0, which stored a Hessian in place of the variances.
 
-// legacyShare is the most that version 0.2.0 spent on a noisy regression before its last sum. A fit that it began starts again
-// with the rest of the budget.
-const legacyShare = 0.12
+// IsOutdated reports whether release 0.2.0 began a regression. It stored scales, but not what it had spent on them.
+func IsOutdated(state engine.State) bool { return state[keyScales] != nil && state[keySpent] == nil }
 
 // legacyResult returns the answer from a state that version 0.2.0 stored. That version did not check convergence, so the answer
 // carries a warning.

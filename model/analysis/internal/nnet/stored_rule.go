@@ -5,7 +5,7 @@ import (
 	"consilium/model/curve"
 )
 
-// This file serves trainings that an earlier release of the software began.
+// This file reads trainings that releases up to 0.4.0 began.
 
 // Resumed returns the network with the rule under which its study began. Up to release 0.4.0 a Cox regression kept the round of the
 // least test loss by default, and only then does a state without a rule have a best round.
@@ -18,4 +18,12 @@ func (n Network) Resumed(state engine.State) Network {
 		}
 	}
 	return n
+}
+
+// HasOutdatedSteps reports whether a training has to continue from steps of a release up to 0.3.0, which stored no keyLossChange.
+func (n Network) HasOutdatedSteps(state engine.State) bool {
+	if n.IsPrivate || n.Adaptive != nil || state.Scalar(keyRound) <= 1 || state[keyLossChange] != nil && state[keyResumed] == nil {
+		return false
+	}
+	return n.phase(state) == phaseStep || n.phase(state) == phaseVote
 }

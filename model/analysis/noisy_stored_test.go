@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"errors"
 	"maps"
 	"math"
 	"math/rand/v2"
@@ -12,7 +13,7 @@ import (
 
 // TestNoisyStatesOfRelease020 uses a state that the release stored for this question and these patients.
 func TestNoisyStatesOfRelease020(t *testing.T) {
-	d, tables, _ := simulated(rand.New(rand.NewPCG(1, 1)), 4000, 1, -1, false)
+	d, _, _ := simulated(rand.New(rand.NewPCG(1, 1)), 4000, 1, -1, false)
 	n, err := Together{question(t, "glm(y ~ a, binomial)", Context{Dictionary: d})}.WithNoise(Noise{Cost: 0.2, Certain: 1, Hospitals: 1})
 	require.NoError(t, err)
 
@@ -34,13 +35,7 @@ func TestNoisyStatesOfRelease020(t *testing.T) {
 		t.Errorf("the stored answer is %+v, with the note %q", slope, a.Note)
 	}
 
-	cost := 0.0
-	for parts := n.Next(begun); parts != nil; parts = n.Next(begun) {
-		cost += parts[0].Cost
-		begun, err = n.Take(begun, n.Add(begun, tables[0]))
-		require.NoError(t, err)
-	}
-	if a := n.Answer(begun)[0]; a.Refused != "" || !(math.Abs(cost-0.2*(1-0.12)) <= 1e-12) {
-		t.Errorf("a fit that the release began costs %v more, and is refused with %q", cost, a.Refused)
+	if err := n.CheckResumable(begun); !errors.Is(err, ErrOutdated) || n.CheckResumable(finished) != nil {
+		t.Errorf("only a fit that the release began cannot go on: %v", err)
 	}
 }
