@@ -88,7 +88,8 @@
 // The home directory.
 //
 //   - store: the lock, and the write-ahead logs and state from which a study resumes.
-//   - results: the output files of a finished study.
+//   - results: the stored answers and the output files of a finished study.
+//   - migrate: the one-time conversions of what earlier releases have stored in a home.
 //   - documents: PDF attachments of studies.
 //   - backup: encrypted backups of a whole home.
 //   - nodetest: homes and federations for tests.

@@ -3,18 +3,22 @@ package migrate
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
 	"consilium/internal/base/panics"
+	"consilium/node"
 	"consilium/node/study/catalogue"
 )
 
 // eachStudy returns a step that makes these conversions of every study of a home, under whichever roster it was proposed.
 func eachStudy(conversions ...func(home string, e *catalogue.Entry) error) func(home string) error {
 	return func(home string) error {
-		if _, err := os.Stat(filepath.Join(home, "studies")); err != nil { // no study has begun, and there may be no roster yet
-			return nil
+		for _, name := range []string{"studies", node.RosterFile} { // a home that runs studies by hand need not have its roster
+			if _, err := os.Stat(filepath.Join(home, name)); errors.Is(err, fs.ErrNotExist) {
+				return nil
+			}
 		}
 		c, err := catalogue.Read(home)
 		if err != nil {
