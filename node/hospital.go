@@ -12,7 +12,6 @@ import (
 	"time"
 
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
-	coreconnmgr "github.com/libp2p/go-libp2p/core/connmgr"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/relay"
@@ -79,8 +78,8 @@ type Options struct {
 	Connected func([]protocol.Party)
 	// Dials limits the concurrent dials of hospitals that share a process. If it is nil, this hospital has a limit of its own.
 	Dials *Turns
-	// NewHost replaces the libp2p host, in tests on a simulated network.
-	NewHost func(key crypto.PrivKey, gate coreconnmgr.ConnectionGater) (host.Host, error)
+	// NewHost may be nil.
+	NewHost HostMaker
 }
 
 // NotAdmittedError reports that this hospital cannot take part under its roster.

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/protocol"
 
 	"github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/network"
@@ -44,7 +45,7 @@ func TestGaterRefusesNonMember(t *testing.T) {
 	h := open(t, nodetest.Honest(t, 3))
 	parts, err := store.OpenParts(filepath.Join(h.Home, "parts"))
 	require.NoError(t, err)
-	bulk.New(h, parts)
+	bulk.New(h, parts, func(protocol.Party) bool { return true })
 	defer mpc.New(h).Close()
 	h.Host.SetStreamHandler("/test/echo", func(s network.Stream) { _, _ = io.Copy(s, s); s.Close() })
 	require.NoError(t, h.Listen())

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	coreconnmgr "github.com/libp2p/go-libp2p/core/connmgr"
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
@@ -14,8 +15,6 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	"github.com/multiformats/go-multiaddr"
-
-	"consilium/node/lobbyhost"
 )
 
 // JoinProtocol carries invitations and new rosters. It is the only protocol open to guests, the peers that hold an invitation and
@@ -38,11 +37,12 @@ type Lobby struct {
 	sent  sentBytes
 }
 
-// NewLobby returns a lobby whose identity is key. It does not listen yet.
-func NewLobby(key ed25519.PrivateKey) (*Lobby, error) { return Settings{}.NewLobby(key) }
+// HostMaker replaces the libp2p host of a lobby or a hospital, in tests on a simulated network.
+type HostMaker = func(key crypto.PrivKey, gate coreconnmgr.ConnectionGater) (host.Host, error)
 
-// NewLobby is like the function NewLobby, but dials through the proxy and over the transport of these settings.
-func (s Settings) NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
+// NewLobby returns a lobby whose identity is key, and which dials through the proxy and over the transport of these settings. It does not
+// listen yet. simulated may be nil.
+func (s Settings) NewLobby(key ed25519.PrivateKey, simulated HostMaker) (*Lobby, error) {
 	proxy, err := newWebProxy(s.Proxy)
 	if err != nil {
 		return nil, err
@@ -53,8 +53,8 @@ func (s Settings) NewLobby(key ed25519.PrivateKey) (*Lobby, error) {
 	if err != nil {
 		return nil, err
 	}
-	if simulated := lobbyhost.Simulated(); simulated != nil {
-		l.Host, err = simulated(s.Name, private, l.gater)
+	if simulated != nil {
+		l.Host, err = simulated(private, l.gater)
 	} else {
 		l.Host, err = newHost(private, l.gater, false, &l.sent)
 	}

@@ -89,7 +89,7 @@ func TestLobbyAdmitsOnlyInvitees(t *testing.T) {
 
 	_, own, err := ed25519.GenerateKey(nil)
 	require.NoError(t, err)
-	lobby, err := node.NewLobby(own)
+	lobby, err := node.Settings{}.NewLobby(own, nil)
 	require.NoError(t, err)
 	defer lobby.Close()
 	asked := make(chan bool, 10)
@@ -104,7 +104,7 @@ func TestLobbyAdmitsOnlyInvitees(t *testing.T) {
 		key  ed25519.PrivateKey
 		want error
 	}{{invited, nil}, {stranger, node.ErrNotInvited}} {
-		caller, err := node.NewLobby(c.key)
+		caller, err := node.Settings{}.NewLobby(c.key, nil)
 		require.NoError(t, err)
 		require.NoError(t, caller.Admit([]ed25519.PublicKey{own.Public().(ed25519.PublicKey)}))
 		s, err := caller.Call(t.Context(), own.Public().(ed25519.PublicKey), lobby.Host.Network().ListenAddresses()[0].String())

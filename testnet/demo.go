@@ -12,19 +12,15 @@ import (
 	"consilium/node/study"
 	"consilium/testnet/input"
 	"consilium/testnet/reference"
+	"consilium/testnet/rehearsal"
 	"consilium/testnet/rig"
 	"consilium/testnet/studytext"
 )
 
-// Demo runs `hospital-node demo` for a task: it starts the nodes, trains with the given faults, and verifies the result against the same
-// training in the clear. Once the hospitals have started it also returns a report with an error, as far as the run went.
-func Demo(ctx context.Context, demo DemoOptions, opt Options) (*DemoReport, error) {
-	return demo.reader().trainTask(ctx, opt)
-}
-
-// Rehearsal returns what the hospitals of a demonstration would train, and on which rows, without starting them.
-func Rehearsal(demo DemoOptions) (*model.Program, []model.Split, error) {
-	s, err := demo.reader().taskScenario(context.Background())
+// Rehearsal returns what the hospitals of a task's demo would train, and on which rows, without starting them.
+func Rehearsal(task, data string, epsilon float64, seed uint64) (*model.Program, []model.Split, error) {
+	m := Manifest{Data: data, Study: study.Study{Task: task, Seed: seed, Privacy: privacyOf(epsilon)}}
+	s, err := newDemoReader(m, rehearsal.Demo{}).taskScenario(context.Background())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -95,3 +91,15 @@ func (r *manifestReader) checkTaskFlags() error {
 	}
 	return nil
 }
+
+// privacyOf returns the table [privacy] for an ε, of which 0 stands for none.
+func privacyOf(epsilon float64) *study.Privacy {
+	if epsilon == 0 {
+		return nil
+	}
+	return &study.Privacy{Epsilon: epsilon}
+}
+
+// DefaultFaults returns the faults of a demonstration that names no task, scheme or fault. The third hospital is killed in the
+// opening phase of round 2, misses rounds 3 to 5, and is back in round 6.
+func DefaultFaults() []string { return []string{"kill:3@2:open+4"} }

@@ -46,7 +46,7 @@ func (r *LivesReport) Err() error {
 // Lives is a manifest with [[studies]]: a series of studies that long-running nodes propose, approve and run in turn.
 type Lives struct {
 	manifestReader
-	tables []Table
+	tables []standing.Table
 	faults [][]protocoltest.Fault
 	files  []map[string][]byte
 }
@@ -83,7 +83,7 @@ func (l *Lives) check() error {
 			return l.file.At(fmt.Errorf("hospital %s has no data: [[studies]] need a table for each hospital, or synthetic tables "+
 				"with hospitals = 4", m.Name), "hospital")
 		}
-		l.tables = append(l.tables, Table{Name: m.Name, File: l.file.Path(m.Data)})
+		l.tables = append(l.tables, standing.Table{Name: m.Name, File: l.file.Path(m.Data)})
 	}
 
 	names := l.names()
@@ -125,7 +125,7 @@ func (l *Lives) Play(ctx context.Context, dir, program string, progress func(str
 	started := time.Now()
 	var err error
 	if len(l.tables) == 0 {
-		if l.tables, err = InventTables(dir, l.Hospitals, 1); err != nil {
+		if l.tables, err = standing.InventTables(dir, l.Hospitals, 1); err != nil {
 			return nil, err
 		}
 	}
@@ -135,7 +135,7 @@ func (l *Lives) Play(ctx context.Context, dir, program string, progress func(str
 		dropouts = *l.Dropouts
 	}
 
-	f, err := Found(ctx, dir, program, l.tables, l.Liars, dropouts)
+	f, err := standing.Found(ctx, dir, program, l.tables, l.Liars, dropouts)
 	if err != nil {
 		return nil, err
 	}

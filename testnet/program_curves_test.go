@@ -31,7 +31,7 @@ func TestADemoOfAProgramHasAllCurves(t *testing.T) {
 }
 
 func TestADemoKeepsEachHospitalsOwnTensors(t *testing.T) {
-	x := &programTraining{TrainOptions: TrainOptions{Cohort: NoTables(3), OwnDir: t.TempDir()}, dir: t.TempDir()}
+	x := &programTraining{programOptions: programOptions{Cohort: NoTables(3), OwnDir: t.TempDir()}, dir: t.TempDir()}
 	require.NoError(t, os.Mkdir(x.privateDir(2), 0o700))
 	for file, text := range map[string]string{trainer.OwnFileOf(1): "best", trainer.OwnFile: "last"} {
 		require.NoError(t, os.WriteFile(filepath.Join(x.privateDir(2), file), []byte(text), 0o600))

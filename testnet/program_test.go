@@ -77,7 +77,7 @@ func keptLogs(t *testing.T) []string {
 
 // If a study fails, people read the output of the hospital that failed.
 func TestErrorNamesTheFailedHospitals(t *testing.T) {
-	x := &programTraining{TrainOptions: programAt("", nil), dir: t.TempDir(), plain: reference.FedAvg{Failed: []protocol.Party{4}}}
+	x := &programTraining{programOptions: programOptions{Cohort: programAt("", nil).Cohort}, dir: t.TempDir(), plain: reference.FedAvg{Failed: []protocol.Party{4}}}
 	for p := range x.Names {
 		require.NoError(t, os.WriteFile(x.log(protocol.Party(p+1)), []byte(x.Names[p]+" wrote"), 0o600))
 	}

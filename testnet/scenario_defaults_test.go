@@ -87,7 +87,7 @@ func TestQuestionsGetTheSameDefaultsEverywhere(t *testing.T) {
 			t.Errorf("%s: a proposal gets %q and a sweep %q, want %q", call, defaultsOf(proposal), defaultsOf(sweep.study), want)
 		}
 
-		demo, err := Asking{Questions: []string{call}}.read(sweep.cohort.Dictionary, false, false)
+		demo, err := demoQuestions{texts: []string{call}}.read(sweep.cohort.Dictionary, false, false)
 		require.NoError(t, err)
 		got := stateLayout(t, demo, sweep.cohort.Tables)
 		layout := stateLayout(t, proposal.Questions().Unlimited(), sweep.cohort.Tables)
@@ -192,7 +192,7 @@ func TestOnlyASavedRunCarriesSomeOfItsNetworks(t *testing.T) {
 	for _, q := range sweep.study.Questions() {
 		calls = append(calls, q.Text)
 	}
-	demo, err := Asking{Questions: calls}.read(sweep.cohort.Dictionary, false, false)
+	demo, err := demoQuestions{texts: calls}.read(sweep.cohort.Dictionary, false, false)
 	require.NoError(t, err)
 	if got, want := demo.Weights(), sweep.study.Questions().Unlimited().Weights(); got != want { // a network that carries sums one more
 		t.Errorf("a demo sums %d values in a round, want the %d of a study", got, want)

@@ -36,7 +36,7 @@ type Asked struct {
 	Seed  uint64
 
 	questions []string // as they are written, for the variables that group rows
-	levels    []string // as in Asking
+	levels    []string // as in [rehearsal.Demo]
 	complete  any      // the study's key of that name
 	savedBy   string   // the release whose sweep has saved the run, or ""
 }

@@ -323,7 +323,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 // learner returns the programs of one run, which have folders of their own. Runs overlap in time and have different tables, so
 // each also gets a study name of its own, from which a program may build the paths of its scratch files.
 func (x *programTraining) learner(ctx context.Context, studySuffix string, withCurve bool) (sweep.Learner, error) {
-	run, err := newProgramTraining(x.TrainOptions)
+	run, err := newProgramTraining(x.programOptions)
 	if err != nil {
 		return nil, err
 	}

@@ -14,7 +14,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
-	"consilium/testnet"
+	"consilium/testnet/standing"
 )
 
 // People who work with Python or R ask three hospitals questions of each kind. Every value is that of results.json.
@@ -28,7 +28,7 @@ func TestClientsAskEachKind(t *testing.T) {
 		tables = append(tables, filepath.Join("..", "..", "internal", "test", "cases", "ward", name+".csv"))
 	}
 	dir := t.TempDir()
-	f, err := testnet.Found(t.Context(), dir, program, testnet.Tables(tables), 0, -1)
+	f, err := standing.Found(t.Context(), dir, program, standing.Tables(tables, ""), 0, -1)
 	require.NoError(t, err)
 	defer f.Close()
 	dictionary, err := os.ReadFile(filepath.Join("..", "..", "internal", "test", "cases", "ward", "dictionary.toml"))
@@ -85,7 +85,7 @@ func runClient(t *testing.T, environment []string, command ...string) {
 }
 
 // approveAll has each hospital approve what waits there, as its people would.
-func approveAll(ctx context.Context, f *testnet.Federation) {
+func approveAll(ctx context.Context, f *standing.Federation) {
 	for ctx.Err() == nil {
 		for _, m := range f.Members() {
 			all, _ := m.Client().List(ctx) // of a hospital that is starting: later

@@ -16,16 +16,16 @@ import (
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet"
+	"consilium/testnet/sim"
 )
 
 type exploreReport struct {
-	Runs  int               `json:"runs"`
-	Found []testnet.Finding `json:"found"`
+	Runs  int           `json:"runs"`
+	Found []sim.Finding `json:"found"`
 }
 
 func newTestnetExplore(a *cli.App) *cobra.Command {
-	e := &testnet.Exploration{}
+	e := &sim.Search{}
 	minutes := 0.0
 	cmd := &cobra.Command{
 		Use:   "explore",
@@ -49,11 +49,11 @@ func newTestnetExplore(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func runExplore(ctx context.Context, a *cli.App, e *testnet.Exploration) (*exploreReport, error) {
+func runExplore(ctx context.Context, a *cli.App, e *sim.Search) (*exploreReport, error) {
 	// The many short runs keep little memory alive, so the garbage is collected less often. The deferred call restores the setting.
 	defer debug.SetGCPercent(debug.SetGCPercent(400))
 	started := time.Now()
-	e.Tell = func(runs int, found *testnet.Finding) {
+	e.Progress = func(runs int, found *sim.Finding) {
 		if found != nil {
 			a.Progressf("%s: %s", found.Kind, found.Manifest)
 			return
@@ -84,7 +84,7 @@ func runExplore(ctx context.Context, a *cli.App, e *testnet.Exploration) (*explo
 	if lines != nil {
 		a.Printf("%d broke something.\n%s", len(found), cli.Aligned(lines))
 	}
-	return &exploreReport{runs, append([]testnet.Finding{}, found...)}, err
+	return &exploreReport{runs, append([]sim.Finding{}, found...)}, err
 }
 
 // runSchedule replays, for `testnet run`, a manifest that explore has saved, and fails if the run violates an invariant again.
@@ -133,7 +133,7 @@ func newTestnetMatrix(a *cli.App) *cobra.Command {
 }
 
 func runMatrix(ctx context.Context, a *cli.App, cells []protocoltest.Cell, seeds int) (any, error) {
-	rows, err := testnet.StrikeAll(ctx, cells, seeds, a.Statusf)
+	rows, err := sim.RunMatrix(ctx, cells, seeds, a.Statusf)
 	lines := [][]string{{"scheme", "fault", "phase", "runs", "completed", "aborted", "wrong", "split", "hung"}}
 	for _, r := range rows {
 		lines = append(lines, append([]string{r.Scheme, r.Fault, r.Phase},

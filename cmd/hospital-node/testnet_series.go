@@ -11,6 +11,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/testnet"
+	"consilium/testnet/standing"
 )
 
 // runStudySeries runs a manifest with [[studies]], whose hospitals keep running while faults are injected during each study. lives
@@ -29,7 +30,7 @@ func runStudySeries(ctx context.Context, a *cli.App, f *testnetFlags, lives *tes
 
 	dir := filepath.Join(f.out, "homes")
 	if f.out != "" {
-		err = testnet.FreshDir(dir)
+		err = standing.FreshDir(dir)
 	} else if dir, err = os.MkdirTemp("", "testnet-"); err == nil {
 		defer os.RemoveAll(dir)
 	}

@@ -11,7 +11,7 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
-	"consilium/testnet"
+	"consilium/testnet/sim"
 )
 
 // The short help of sim consists of these three parts.
@@ -29,7 +29,7 @@ const (
 )
 
 func newSim(a *cli.App) *cobra.Command {
-	f := &testnet.Simulation{}
+	f := &sim.Settings{}
 	d := &design{sweep: sweepFlags{asFounded: true}}
 	cmd := &cobra.Command{
 		Use:   "sim [MANIFEST | TABLE...]",
@@ -81,7 +81,7 @@ func newSim(a *cli.App) *cobra.Command {
 }
 
 // testProtocol completes f from the flags that a test shares with a sweep, and runs it.
-func testProtocol(a *cli.App, cmd *cobra.Command, d *design, f *testnet.Simulation) (any, error) {
+func testProtocol(a *cli.App, cmd *cobra.Command, d *design, f *sim.Settings) (any, error) {
 	shared := strings.Fields("hospitals scheme hybrid tolerate-dropouts drop fault seed runs")
 	isForSweeps := func(flag *pflag.Flag) bool { return d.hasRow(flag) && !slices.Contains(shared, flag.Name) }
 	misplaced := refuseFlags(cmd, isForSweeps, "only applies to a sweep: add --away, such as --away 0.1")

@@ -16,7 +16,7 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
-	"consilium/testnet"
+	"consilium/testnet/standing"
 )
 
 // This file has the commands that only look at a testnet: status and logs.
@@ -62,7 +62,7 @@ func newTestnetStatus(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func listTestnetStudies(ctx context.Context, dir string, hospitals []testnet.Standing) []testnetStudy {
+func listTestnetStudies(ctx context.Context, dir string, hospitals []standing.Status) []testnetStudy {
 	for _, h := range hospitals {
 		if hasFault(h) {
 			continue

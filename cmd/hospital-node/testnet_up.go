@@ -21,6 +21,8 @@ import (
 	"consilium/node/service"
 	"consilium/node/study/proposal"
 	"consilium/testnet"
+	"consilium/testnet/live"
+	"consilium/testnet/standing"
 )
 
 const (
@@ -35,7 +37,7 @@ func dirFlag(cmd *cobra.Command, dir *string) {
 
 // upFlags are the arguments of testnet up.
 type upFlags struct {
-	testnet.Playground
+	standing.Playground
 	design design
 }
 
@@ -97,10 +99,10 @@ func newTestnetUp(a *cli.App) *cobra.Command {
 }
 
 type upReport struct {
-	Folder     string             `json:"folder"`
-	FolderPath string             `json:"folder_path"` // Folder as an absolute path
-	Hospitals  []testnet.Standing `json:"hospitals"`
-	Study      string             `json:"study,omitempty"` // that was proposed
+	Folder     string            `json:"folder"`
+	FolderPath string            `json:"folder_path"` // Folder as an absolute path
+	Hospitals  []standing.Status `json:"hospitals"`
+	Study      string            `json:"study,omitempty"` // that was proposed
 
 	Page    string `json:"page,omitempty"`     // of `up` and `status`: the address of the testnet's page, with its secret
 	TestKey bool   `json:"test_key,omitempty"` // of `up`: the Paillier key protects nothing
@@ -108,7 +110,7 @@ type upReport struct {
 	earlier []service.Listed // the studies that a resumed testnet already had
 }
 
-func newUpReport(dir string, hospitals []testnet.Standing) *upReport {
+func newUpReport(dir string, hospitals []standing.Status) *upReport {
 	absolute, _ := filepath.Abs(dir) // it fails only without a working directory, and is then empty
 	return &upReport{Folder: dir, FolderPath: absolute, Hospitals: hospitals}
 }
@@ -142,7 +144,7 @@ func runTestnetUp(ctx context.Context, a *cli.App, f *upFlags) error {
 
 	// Events queue until the introduction is printed. A terminal that does not read must not hold up the nodes.
 	events := make(chan string, maxQueuedEvents)
-	page, stopPage, err := testnet.ServeLivePage(federation, func(sentence string) {
+	page, stopPage, err := live.Serve(federation, func(sentence string) {
 		select {
 		case events <- time.Now().Format(time.TimeOnly) + "  " + sentence:
 		default:
@@ -186,7 +188,7 @@ func runTestnetUp(ctx context.Context, a *cli.App, f *upFlags) error {
 
 // startTestnet starts the nodes, proposes a study unless its file is "", and completes the report. It returns a link for each
 // hospital, with which the person who started the testnet signs in there.
-func startTestnet(ctx context.Context, federation *testnet.Federation, f *upFlags, study string, r *upReport) (links []string, err error) {
+func startTestnet(ctx context.Context, federation *standing.Federation, f *upFlags, study string, r *upReport) (links []string, err error) {
 	if err := federation.Start(ctx); err != nil {
 		return nil, err
 	}
@@ -259,7 +261,7 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 	}
 	a.Printf("\nEach hospital's own page. A link works once, and you choose a passphrase there:\n\n%s", cli.Aligned(pages))
 
-	study := func(verb string, at testnet.Standing) string {
+	study := func(verb string, at standing.Status) string {
 		return fmt.Sprintf("  hospital-node study %s %s --home %s\n", verb, r.Study, words.Shell(at.Home))
 	}
 	first := r.Hospitals[0]
@@ -299,7 +301,7 @@ var faultStates = map[string]string{
 }
 
 // printHospitalStates lists the hospitals of the testnet in dir. Their paths begin with dir, since `up` may have run in another folder.
-func printHospitalStates(a *cli.App, dir string, all []testnet.Standing) {
+func printHospitalStates(a *cli.App, dir string, all []standing.Status) {
 	inDir := func(path string) string { return filepath.Join(dir, filepath.Base(path)) }
 	lines := [][]string{{"hospital", "is", "home", "log"}}
 	for _, h := range all {
@@ -390,10 +392,10 @@ func newStrikeShorthand(a *cli.App, kind string) *cobra.Command {
 	return cmd
 }
 
-// askTestnet is [testnet.AskUp] with the exit code of a mistake if no testnet runs. An empty action only asks for the hospitals' states.
-func askTestnet(ctx context.Context, dir, action, name, kind string) ([]testnet.Standing, error) {
-	all, err := testnet.AskUp(ctx, dir, action, name, kind)
-	if errors.Is(err, testnet.ErrNotUp) {
+// askTestnet is [standing.Send] with the exit code of a mistake if no testnet runs. An empty action only asks for the hospitals' states.
+func askTestnet(ctx context.Context, dir, action, name, kind string) ([]standing.Status, error) {
+	all, err := standing.Send(ctx, dir, action, name, kind)
+	if errors.Is(err, standing.ErrNotUp) {
 		err = cli.BadInput(err)
 	}
 	return all, err
@@ -411,7 +413,7 @@ func healAll(ctx context.Context, dir string) error {
 	return err
 }
 
-func hasFault(h testnet.Standing) bool { return h.State != "running" }
+func hasFault(h standing.Status) bool { return h.State != "running" }
 
 // dirArgument returns the words that another testnet command needs to find dir.
 func dirArgument(dir string) string {
@@ -468,9 +470,9 @@ func newTestnetExec(a *cli.App) *cobra.Command {
 }
 
 // residentOf returns a hospital of a testnet, whether the testnet runs or not.
-func residentOf(dir, name string) (*testnet.Resident, error) {
+func residentOf(dir, name string) (*standing.Resident, error) {
 	// No node is started here, so no program is named.
-	f, err := testnet.Reopen(dir, "")
+	f, err := standing.Reopen(dir, "")
 	if err == nil && f == nil {
 		err = cli.BadInput(fmt.Errorf("%s has no testnet: `hospital-node testnet up` makes one, and --dir names another folder", dir))
 	}

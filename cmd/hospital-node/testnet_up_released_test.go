@@ -9,7 +9,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/outcome"
-	"consilium/testnet"
+	"consilium/testnet/standing"
 )
 
 func TestATestnetKeepsTheDraftOfItsRelease(t *testing.T) {
@@ -41,7 +41,7 @@ func checkResumedDraft(t *testing.T, release outcome.Release, line string) {
 	flags := func(dir string) *upFlags {
 		d, _, err := parseDesign(t, upCommand, line)
 		require.NoError(t, err)
-		return &upFlags{Playground: testnet.Playground{Dir: filepath.Join(w.dir, dir)}, design: *d}
+		return &upFlags{Playground: standing.Playground{Dir: filepath.Join(w.dir, dir)}, design: *d}
 	}
 
 	earlier := flags("none")

@@ -15,7 +15,7 @@ import (
 func TestAWithdrawalEndsThePartsOfAnOpenStream(t *testing.T) {
 	virtually(t, 2, func(ctx context.Context, t *testing.T, all []*Exchange) {
 		var hasWithdrawn atomic.Bool
-		all[0] = NewFor(all[0].hospital, all[0].parts, func(protocol.Party) bool { return !hasWithdrawn.Load() })
+		all[0] = New(all[0].hospital, all[0].parts, func(protocol.Party) bool { return !hasWithdrawn.Load() })
 		_, ref := has(t, 1, all[0])
 		ask := func(s network.Stream) ([]byte, error) {
 			if err := frame.Write(s, frame.PartRequest{Root: ref.Root, What: frame.PartChunks, Count: 1}.Encode()); err != nil {

@@ -63,7 +63,7 @@ func open(t *testing.T, f *nodetest.Federation, n int) (ctx context.Context, all
 			default:
 			}
 		})
-		all = append(all, New(h, parts))
+		all = append(all, New(h, parts, func(protocol.Party) bool { return true }))
 	}
 	for _, x := range all {
 		require.NoError(t, x.hospital.Listen())

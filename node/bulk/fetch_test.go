@@ -211,7 +211,7 @@ func (s *slowStream) Write(b []byte) (int, error) {
 
 func TestPartsGoOnlyToHospitalsThatAreAdmitted(t *testing.T) {
 	virtually(t, 3, func(ctx context.Context, t *testing.T, all []*Exchange) {
-		all[0] = NewFor(all[0].hospital, all[0].parts, func(p protocol.Party) bool { return p == 2 })
+		all[0] = New(all[0].hospital, all[0].parts, func(p protocol.Party) bool { return p == 2 })
 		_, ref := has(t, 1, all[0])
 
 		briefly, cancel := context.WithTimeout(ctx, 5*time.Second)

@@ -41,13 +41,8 @@ type fetchKey struct {
 	first uint32
 }
 
-// New serves the parts of a store to the other hospitals.
-func New(h *node.Hospital, parts *store.Parts) *Exchange {
-	return NewFor(h, parts, func(protocol.Party) bool { return true })
-}
-
-// NewFor is like New, but serves only the hospitals that admits accepts at the time of a request.
-func NewFor(h *node.Hospital, parts *store.Parts, admits func(protocol.Party) bool) *Exchange {
+// New serves the parts of a store to the hospitals that admits accepts at the time of a request.
+func New(h *node.Hospital, parts *store.Parts, admits func(protocol.Party) bool) *Exchange {
 	x := &Exchange{
 		admits:   admits,
 		hospital: h,

@@ -33,7 +33,7 @@ func TestOnlyLargePartsComeOverTCP(t *testing.T) {
 		parts, err := store.OpenParts(t.TempDir())
 		require.NoError(t, err)
 
-		x := New(h, parts)
+		x := New(h, parts, func(protocol.Party) bool { return true })
 		h.Host.SetStreamHandler(partProtocol, func(s network.Stream) {
 			usedTCP.Store(strings.HasSuffix(s.ID(), "-bulk"))
 			x.serveAnybody(s)

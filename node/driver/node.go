@@ -107,7 +107,7 @@ func (n *Node) open() (err error) {
 		return err
 	}
 
-	n.bulk = bulk.NewFor(h, n.parts, n.admits)
+	n.bulk = bulk.New(h, n.parts, n.admits)
 
 	n.pacer = pacing.New(h.Self, h.Parties(), n.study.Tick)
 	n.booted = time.Now()

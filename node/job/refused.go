@@ -16,7 +16,7 @@ func (j *Job) checkRefusedVariables() error {
 		return nil
 	}
 	rules, err := policy.Of(j.Home)
-	if err != nil || len(rules.RefusedVariables) == 0 { // applyDisclosureRules reports a faulty file
+	if err != nil || len(rules.Refuse.Variables) == 0 { // applyDisclosureRules reports a faulty file
 		return nil
 	}
 
@@ -24,7 +24,7 @@ func (j *Job) checkRefusedVariables() error {
 	if j.FindsData() {
 		return rules.Reads("its program finds its data by itself, and so could read a variable that is refused here")
 	}
-	isRefused := mappings.Refuses(j.mappingRead(), rules.RefusedVariables)
+	isRefused := mappings.Refuses(j.mappingRead(), rules.Refuse.Variables)
 	for _, name := range j.namesRead() {
 		if isRefused(name) || slices.ContainsFunc(j.columnsOf(name), isRefused) {
 			return rules.Reads(fmt.Sprintf("it reads %s, which is refused here", name))

@@ -33,6 +33,8 @@ type Options struct {
 	Logger *slog.Logger
 	// Tell receives progress messages for the operator, one line at a time. It may be nil.
 	Tell func(string)
+	// NewHost makes the hosts of lobbies. It may be nil.
+	NewHost node.HostMaker
 }
 
 // joiner runs the join protocol for one home, as a client and as a server. All of its state is in the home's invitation file, which

@@ -103,7 +103,7 @@ func (h *hospital) update(f func(*invitation.State) error) {
 
 func (h *hospital) join(i *invitation.Invitation) error {
 	h.update(func(s *invitation.State) error { return s.Join(i) })
-	return Join(h.t.Context(), h.home)
+	return Join(h.t.Context(), h.home, Options{})
 }
 
 // confirm waits until a roster is proposed here, and confirms it.
@@ -380,7 +380,7 @@ func TestWithdrawnAfterJoining(t *testing.T) {
 	require.NoError(t, aachen.join(invitations[0]))
 	bern.update(func(s *invitation.State) error { _, err := s.Remove("aachen"); return err })
 	for err := error(nil); err == nil; { // until bern's node has read the change
-		err = Join(t.Context(), aachen.home)
+		err = Join(t.Context(), aachen.home, Options{})
 	}
 
 	err := Wait(t.Context(), aachen.home, Options{})

@@ -61,7 +61,7 @@ func (j *joiner) runLobby(ctx context.Context) error {
 		return err
 	}
 
-	lobby, err := j.settings.NewLobby(id.Private())
+	lobby, err := j.settings.NewLobby(id.Private(), j.NewHost)
 	if err != nil {
 		return err
 	}
@@ -192,8 +192,8 @@ func minAskInterval(hospitals int) time.Duration {
 
 // Join presents the home's invitation to the inviter, without waiting for a roster. An error is an *invitation.RefusedError, or
 // explains why the inviter cannot be reached.
-func Join(ctx context.Context, home string) error {
-	j, err := newJoiner(home, Options{})
+func Join(ctx context.Context, home string, o Options) error {
+	j, err := newJoiner(home, o)
 	if err != nil {
 		return err
 	}
@@ -235,7 +235,7 @@ type inviter struct {
 }
 
 func (j *joiner) inviter(i *invitation.Invitation, key ed25519.PrivateKey) (*inviter, error) {
-	lobby, err := j.settings.NewLobby(key)
+	lobby, err := j.settings.NewLobby(key, j.NewHost)
 	if err != nil {
 		return nil, err
 	}

@@ -93,7 +93,7 @@ func TestEveryKeyIsListed(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/disclosure-rules.md")
 	require.NoError(t, err)
 
-	for _, table := range reflect.VisibleFields(reflect.TypeFor[content]()) {
+	for _, table := range reflect.VisibleFields(reflect.TypeFor[Policy]()) {
 		if tag := table.Tag.Get("toml"); tag == "" || tag == "-" {
 			continue
 		}

@@ -29,7 +29,7 @@ func (c *screening) run(ctx context.Context, s *Service) {
 		return
 	}
 	rules, err := policy.Of(s.hospital.Home)
-	if err != nil || len(rules.RefusedVariables) == 0 { // `doctor` reports a faulty file
+	if err != nil || len(rules.Refuse.Variables) == 0 { // `doctor` reports a faulty file
 		return
 	}
 
@@ -37,11 +37,11 @@ func (c *screening) run(ctx context.Context, s *Service) {
 		c.checked = map[protocol.Hash][]string{}
 	}
 	for _, study := range unanswered {
-		if slices.Equal(c.checked[study.ID], rules.RefusedVariables) {
+		if slices.Equal(c.checked[study.ID], rules.Refuse.Variables) {
 			continue
 		}
 
-		c.checked[study.ID] = rules.RefusedVariables
+		c.checked[study.ID] = rules.Refuse.Variables
 		s.tasks.Go(func() {
 			_, err := job.New(ctx, s.place(), study.Spec, "")
 			if limit := refusedVariable(err); limit != nil {

@@ -63,7 +63,7 @@ func TestTheUntrainedModelTravelsWithTheStudy(t *testing.T) {
 		require.NoError(t, whole.WriteModel(&file, r.Model))
 		model, err := s.plan.ReadTrained(file.Bytes())
 		require.NoError(t, err)
-		if got, err := Predict(t.Context(), s.plan, s.config(1, ""), model, 1); err != nil || got[0] != body {
+		if got, err := Predict(t.Context(), s.plan, s.config(1, ""), model, 1); err != nil || got.Values[0] != body {
 			t.Errorf("%d values: a stored model predicts with the body %v, want %v: %v", values, got, body, err)
 		}
 	}

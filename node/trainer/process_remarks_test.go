@@ -53,7 +53,7 @@ for task in consilium.rounds([("w", np.zeros(1, "f4"))], method="fit"):
 
 		model, err := s.plan.ReadTrained(file)
 		require.NoError(t, err)
-		if got, err := Predict(t.Context(), s.plan, s.config(1, ""), model, 1); err != nil || got[0] != float64(isOld) {
+		if got, err := Predict(t.Context(), s.plan, s.config(1, ""), model, 1); err != nil || got.Values[0] != float64(isOld) {
 			t.Errorf("old %d: the program is told %v, %v", isOld, got, err)
 		}
 	}

@@ -64,7 +64,8 @@ consilium.fit(nn.Sequential(nn.Linear(1, 32), nn.ReLU(), nn.Linear(32, 1)), inpu
 	require.NoError(t, err)
 	s.cfg.Rows = pooled
 	s.cfg.layout.Test = ""
-	risks, err := Predict(t.Context(), s.plan, s.config(1, ""), course.Best, 5000)
+	predicted, err := Predict(t.Context(), s.plan, s.config(1, ""), course.Best, 5000)
+	risks := predicted.Values
 	require.NoError(t, err)
 
 	expected := 0.0

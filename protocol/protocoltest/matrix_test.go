@@ -121,7 +121,7 @@ func realCrypto(c protocoltest.Cell) (opt protocoltest.Options, err error) {
 		return opt, fmt.Errorf("-matrix.crypto %s: fast or real", matrix.crypto)
 	}
 
-	// testnet.RealCrypto does the same, but importing it would compile and link libp2p for these tests.
+	// sim.RealCrypto does the same, but importing it would compile and link libp2p for these tests.
 	t := matrix.Thresholds(c)
 	public := make([]ed25519.PublicKey, t.Parties)
 	private := make([]ed25519.PrivateKey, t.Parties)

@@ -25,7 +25,11 @@ func ends(t testing.TB) (*Chooser, *Offerer) {
 func randomKeys(seed byte, count int) []Key {
 	bytes := make([]byte, count*KeySize)
 	random(seed).Bytes(bytes)
-	keys, _ := DecodeKeys(count, bytes)
+
+	keys := make([]Key, count)
+	for i := range keys {
+		keys[i] = keyAt(bytes[i*KeySize:])
+	}
 	return keys
 }
 
@@ -133,9 +137,6 @@ func FuzzChoices(f *testing.F) {
 	f.Add(message)
 	f.Fuzz(func(t *testing.T, data []byte) {
 		_, _ = offerer.Offer(data, 100)
-		if keys, err := DecodeKeys(len(data)/KeySize, data); err == nil && string(AppendKeys(nil, keys...)) != string(data) {
-			t.Error("two encodings of the same keys")
-		}
 	})
 }
 

@@ -4,7 +4,6 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"encoding/binary"
-	"fmt"
 
 	"consilium/sharing/wide"
 )
@@ -29,19 +28,6 @@ func AppendKeys(dst []byte, keys ...Key) []byte {
 		dst = binary.LittleEndian.AppendUint64(dst, k.Hi)
 	}
 	return dst
-}
-
-// DecodeKeys decodes exactly count keys.
-func DecodeKeys(count int, data []byte) ([]Key, error) {
-	if len(data) != count*KeySize {
-		return nil, fmt.Errorf("decode keys: %d bytes are the wrong length for %d keys", len(data), count)
-	}
-
-	keys := make([]Key, count)
-	for i := range keys {
-		keys[i] = keyAt(data[i*KeySize:])
-	}
-	return keys, nil
 }
 
 func keyAt(data []byte) Key {

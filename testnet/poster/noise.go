@@ -82,7 +82,7 @@ func runNoise(ctx context.Context, opt Options) (Exhibit, error) {
 // learnWithNoise measures the accuracy of a task at one privacy level, on a share of its training rows.
 func learnWithNoise(task, folder string, epsilon, share float64, seeds int) (NoisePoint, error) {
 	p, err := noisecost.Measure(func(seed uint64) (*model.Program, []model.Split, error) {
-		return testnet.Rehearsal(testnet.DemoOptions{Task: task, Data: folder, Privacy: epsilon, Seed: seed})
+		return testnet.Rehearsal(task, folder, epsilon, seed)
 	}, epsilon, share, seeds)
 	return NoisePoint(p), err
 }

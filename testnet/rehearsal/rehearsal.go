@@ -61,7 +61,7 @@ type Result struct {
 	Dictionary *table.Dictionary // of the hospitals' tables; nil if they have none
 }
 
-// Testnet has the settings of `testnet up` that testnet.Playground lacks.
+// Testnet has the settings of `testnet up` that standing.Playground lacks.
 type Testnet struct {
 	Dropouts *int    // that the federation tolerates; nil: as many as the scheme allows
 	Seed     *uint64 // of a split or of invented patients; nil: DefaultSeed

@@ -81,8 +81,8 @@ var rules = []struct {
 // the store below node live apart from it, so that fuzzing them builds fast.
 var libp2pRooms = map[string]bool{"node": true, "node/bulk": true, "node/driver": true, "node/mpc": true,
 	"node/service": true, "node/joining": true, "node/streams": true, "node/service/attachments": true,
-	"node/tables/binding": true, "node/lobbyhost": true,
-	"node/simhost": true, "node/nodetest": true, "testnet": true, "testnet/rig": true}
+	"node/tables/binding": true,
+	"node/simhost":        true, "node/nodetest": true, "testnet": true, "testnet/rig": true}
 
 func TestImportDirections(t *testing.T) {
 	root := module.Root(t)

@@ -2,6 +2,7 @@ package dishonest
 
 import (
 	"crypto/sha3"
+	"encoding/binary"
 	"fmt"
 	"io"
 	"math"
@@ -33,7 +34,8 @@ func dealt(seed uint64) func(p *party, other int) (*transfer.Chooser, *transfer.
 func baseOf(seed uint64, chooser, offerer int) (pairs [][2]transfer.Key, choices transfer.Key, chosen []transfer.Key) {
 	body := make([]byte, 257*transfer.KeySize)
 	_, _ = io.ReadFull(seeded(fmt.Sprint("base ", chooser, offerer), seed), body)
-	keys, _ := transfer.DecodeKeys(257, body)
+	keys := make([]transfer.Key, 257)
+	_, _ = binary.Decode(body, binary.LittleEndian, keys)
 	choices = keys[256]
 	for i := range 128 {
 		pairs = append(pairs, [2]transfer.Key{keys[2*i], keys[2*i+1]})

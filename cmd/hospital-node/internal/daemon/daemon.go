@@ -43,7 +43,8 @@ type Config struct {
 	// Rounds is passed on as service.Options.Rounds.
 	Rounds func(ctx context.Context, study string, cfg *rounds.Config) context.Context
 
-	send func(ctx context.Context, events, message string) error // in tests, takes the place of the command notify
+	send      func(ctx context.Context, events, message string) error // in tests, takes the place of the command notify
+	lobbyHost node.HostMaker                                          // in tests, puts lobbies on a simulated network
 }
 
 // Report describes a node's run under its last roster. It is the output of `run --json`.

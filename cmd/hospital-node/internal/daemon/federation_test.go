@@ -23,7 +23,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/invitation"
-	"consilium/node/lobbyhost"
 	"consilium/node/nodetest"
 	"consilium/node/rounds"
 	"consilium/node/scryptcost"
@@ -98,7 +97,6 @@ func simulate(t *testing.T, n int, test func(*testing.T, *federation)) {
 func newFederation(t *testing.T, network *nodetest.Federation, settings node.Settings, programs *sandbox) *federation {
 	f := &federation{t: t, network: network, opening: make(chan struct{}, 1), onPoll: func() {}, settings: settings, sandbox: programs}
 	f.lines = network.Simulate()
-	t.Cleanup(lobbyhost.Simulate(f.newLobbyHost))
 	text, err := network.Roster.Encode()
 	require.NoError(t, err)
 
@@ -173,6 +171,7 @@ func (m *member) start() {
 			}
 			return ctx
 		},
+		lobbyHost: m.newLobbyHost,
 		Options: func(o *node.Options) {
 			m.opening <- struct{}{}
 			opened = sync.OnceFunc(func() { <-m.opening })

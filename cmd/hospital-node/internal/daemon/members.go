@@ -40,6 +40,8 @@ func (d *daemon) joining() joining.Options {
 		Listen: d.Settings.Listen,
 		Logger: d.Logger,
 		Tell:   func(line string) { d.Progressf("%s", line) },
+
+		NewHost: d.lobbyHost,
 	}
 }
 

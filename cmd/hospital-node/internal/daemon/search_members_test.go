@@ -117,7 +117,7 @@ func (s *schedule) inviteStranger(by *hospital) (takeBack func() error, err erro
 
 	if s.random.IntN(2) == 0 {
 		require.NoError(s.t, home.Join(s.stranger.dir, list[0]))
-		s.log(s.stranger, "joins", joining.Join(s.t.Context(), s.stranger.dir))
+		s.log(s.stranger, "joins", joining.Join(s.t.Context(), s.stranger.dir, joining.Options{NewHost: s.stranger.newLobbyHost}))
 	}
 	return func() error { _, err := home.Remove(by.dir, s.stranger.name); return err }, nil
 }
@@ -248,7 +248,8 @@ func (s *schedule) invite(by, guest *hospital) error {
 }
 
 // newLobbyHost returns a host that listens, which it needs to have an address on the simulated network.
-func (f *federation) newLobbyHost(hospital string, key crypto.PrivKey, gater connmgr.ConnectionGater) (host.Host, error) {
+func (m *member) newLobbyHost(key crypto.PrivKey, gater connmgr.ConnectionGater) (host.Host, error) {
+	f := m.federation
 	f.opening <- struct{}{}
 	defer func() { <-f.opening }()
 
@@ -257,7 +258,7 @@ func (f *federation) newLobbyHost(hospital string, key crypto.PrivKey, gater con
 		return nil, err
 	}
 	f.lobbies++ // a guest may have two at a time, so each gets a port of its own
-	address := strings.Replace(addressOf(hospital)[0], "/8000/", fmt.Sprintf("/%d/", 8000+f.lobbies), 1)
+	address := strings.Replace(addressOf(m.name)[0], "/8000/", fmt.Sprintf("/%d/", 8000+f.lobbies), 1)
 	return h, h.Network().Listen(multiaddr.StringCast(address))
 }
 

@@ -163,6 +163,6 @@ func WithholdRefused(m *table.Mapping, home string) error {
 	if err != nil {
 		return cli.BadInput(err)
 	}
-	m.Options.Refuses = mappings.Refuses(m, rules.RefusedVariables)
+	m.Options.Refuses = mappings.Refuses(m, rules.Refuse.Variables)
 	return nil
 }

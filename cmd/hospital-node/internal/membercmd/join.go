@@ -283,7 +283,7 @@ func join(ctx context.Context, a *cli.App, f *initFlags, text string) (_ *joinRe
 	}
 
 	r := &joinReport{Name: i.Name, By: i.By, Waiting: []string{}}
-	err = joining.Join(ctx, f.home)
+	err = joining.Join(ctx, f.home, joining.Options{})
 	if unreached := (*joining.UnreachedError)(nil); errors.As(err, &unreached) {
 		a.Progressf("%v.\nThe invitation is kept, until %s: the node keeps trying.", err, i.Until.Local().Format("2 January"))
 	} else if err != nil {

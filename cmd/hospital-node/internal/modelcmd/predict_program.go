@@ -166,7 +166,7 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 	cfg.Keep = keep
 	run := func(t *table.Table) (trainer.Predictions, error) {
 		cfg.SetTable(t, m.Variables, nil)
-		return trainer.PredictClasses(ctx, m.Plan, cfg, m.Values, t.Rows)
+		return trainer.Predict(ctx, m.Plan, cfg, m.Values, t.Rows)
 	}
 
 	// The trial comes first, so that the files which the program leaves behind are about the real rows.

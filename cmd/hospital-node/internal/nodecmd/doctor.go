@@ -232,7 +232,7 @@ func (r *doctorReport) examinePolicy(home string) error {
 		r.Notes = append(r.Notes, fmt.Sprintf("%s switches off %s. This version has no such %s: you can delete that entry.",
 			filepath.Join(home, policy.File), words.And(idle), words.Plural(len(idle), "rule")))
 	}
-	r.examineRefusedVariables(home, rules.RefusedVariables)
+	r.examineRefusedVariables(home, rules.Refuse.Variables)
 	return nil
 }
 

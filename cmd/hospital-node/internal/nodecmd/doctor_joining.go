@@ -81,7 +81,7 @@ func examineJoining(ctx context.Context, f *doctorFlags, settings node.Settings)
 	}
 
 	if invited != nil {
-		err := joining.Join(ctx, f.home) // repeats what `join` has sent
+		err := joining.Join(ctx, f.home, joining.Options{}) // repeats what `join` has sent
 		// A refusal is an answer, too, and so shows that the inviter can be reached.
 		inviter := doctorHospital{Name: invited.By, Connected: err == nil || cli.As[*invitation.RefusedError](err)}
 		if err != nil {
@@ -111,7 +111,7 @@ func tryListening(dir string, listen []string) error {
 	if err != nil {
 		return err
 	}
-	lobby, err := node.NewLobby(id.Private())
+	lobby, err := node.Settings{}.NewLobby(id.Private(), nil)
 	if err != nil {
 		return err
 	}
