@@ -30,10 +30,13 @@ func TestARehearsalHonoursEveryKey(t *testing.T) {
 		"privacy.epsilon": "3.5", "privacy.delta": "1e-6\nprivacy.epsilon = 3", "quorum": "'safe'", "packing": "1", "sliced": "false",
 		"hybrid": "true\nscheme = 'paillier'", "tick": "'30ms'", "thresholds.liars": "1", "thresholds.dropouts": "1", "colluders": "2",
 	}
-	elsewhere := map[string]string{"reveal": "a computation on shares has no rounds of sums, and is tested by its answers"}
+	elsewhere := map[string]string{
+		"reveal":      "a computation on shares has no rounds of sums, and is tested by its answers",
+		"computation": "it would change the noise of saved runs with each release",
+	}
 
 	for _, key := range study.Keys() {
-		text := "name = 's'\ndictionary = 'dictionary.toml'\nanalysis = {Q = 'nnet(sex ~ age, hidden = 2)'}\n"
+		text := "name = 's'\ndictionary = 'dictionary.toml'\nanalysis = {Q = 'nnet(sex ~ age, hidden = 2, split = \"rows\", redraw = TRUE, fullest = TRUE)'}\n"
 		if elsewhere[key.Name] != "" {
 			continue
 		}

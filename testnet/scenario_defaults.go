@@ -11,11 +11,7 @@ import (
 
 // settle gives the scenario's study the defaults of a new one, chooses its scheme, and takes the thresholds of its rounds from it.
 func (s *scenario) settle() error {
-	// A testnet tolerates as many dropouts as a majority allows, unless its study names a quorum or colluders: see [SweepOptions.AsFounded].
-	without := keysUnknownTo(s.savedBy)
-	without.SafeQuorum = true
-
-	settings, err := s.completedSettings(s.t, without)
+	settings, err := s.completedSettings(s.t, keysUnknownTo(s.savedBy))
 	if err != nil {
 		return err
 	}
@@ -47,6 +43,9 @@ func (s *scenario) completedSettings(t protocol.Thresholds, without newstudy.Key
 		return settings, err
 	}
 	err = toml.Unmarshal(completed.Text(), &settings)
+
+	// A private run draws its noise from the study's hash, so with the number a saved run would not repeat under the next release.
+	settings.Computation = 0
 	return settings, err
 }
 

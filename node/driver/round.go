@@ -376,6 +376,10 @@ func (n *Node) restore(d protocol.Description) (*protocol.Round, error) {
 	cfg, scheme := n.roundConfig(d, scheme)
 
 	log, saved, err := store.OpenLog(n.dir, d.Round, d.Hash())
+	if hasPledge(d.Thresholds, saved.Records) {
+		n.log = log
+		return nil, ErrPledged
+	}
 	if errors.Is(err, store.ErrOtherRound) {
 		if err := n.markRestarted(saved.Records); err != nil {
 			return nil, err

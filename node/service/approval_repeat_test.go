@@ -9,7 +9,6 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/study/defaults"
 	"consilium/node/study/proposal"
 )
 
@@ -58,7 +57,7 @@ func TestARepeatKeepsTheCarryOfATrainingWithAbsences(t *testing.T) {
 				t.Errorf("proposing the other value: %v", err)
 			}
 
-			e.proposeUnchecked(0, filesOf("unchecked", changed))
+			e.proposeUnchecked(0, filesOf("unchecked", firstLine+changed))
 			for i := 1; i < 4; i++ {
 				e.wait(i, "unchecked", proposal.Asked)
 				shown, err := e.services[i].Show(t.Context(), "unchecked", "")
@@ -112,17 +111,6 @@ func TestOnlyAWrittenCarryAppliesToSomeOfTheNetworks(t *testing.T) {
 		}
 		if shown := f.proposeWithFiles(0, "written", "carry = true\n"+mixed); !says(shown) {
 			t.Errorf("approvers are not warned:\n%s", shown.Text)
-		}
-
-		// Release 0.8.0 has given the same file that key.
-		files := filesOf("old", mixed)
-		completed := filesOf("old", mixed)
-		completed[proposal.StudyFile] = defaults.WithCarry(files[proposal.StudyFile])
-		f.proposeUnchecked(0, completed)
-		for _, ask := range []bool{false, true} {
-			if shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: ask}); err != nil || !shown.Known {
-				t.Errorf("the same file does not find the study of 0.8.0: %v", err)
-			}
 		}
 	})
 }

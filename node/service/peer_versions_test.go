@@ -16,8 +16,7 @@ import (
 	"consilium/protocol"
 )
 
-// A hospital of a version that computes a study differently hears of no
-// approval. So it sends nothing, and the others say for which version they wait. All begin when it has upgraded.
+// An older member hears nothing of a study that it could not read, and the others name it. It takes part once it has upgraded.
 func TestAStudyWaitsForVersions(t *testing.T) {
 	long.SkipIfShort(t)
 
@@ -38,7 +37,7 @@ func TestAStudyWaitsForVersions(t *testing.T) {
 			return true
 		})
 		name := f.propose(1, "name = \"pilot\"\n"+small)
-		for _, i := range []int{0, 2, 3} {
+		for _, i := range []int{2, 3} {
 			f.wait(i, name, proposal.Asked)
 			f.answer(i, name, true)
 		}
@@ -47,8 +46,9 @@ func TestAStudyWaitsForVersions(t *testing.T) {
 				return l.State == proposal.Asked && strings.Contains(l.Now, "It waits until H1 installs version")
 			})
 		}
-		if l := f.wait(0, name, proposal.Asked); l.Mine != "yes" {
-			t.Errorf("the older version hears of approvals: %+v", l)
+		time.Sleep(2 * exchangeInterval)
+		if all, err := f.services[0].List(t.Context()); len(all) > 0 || err != nil {
+			t.Errorf("the older member lists %+v (%v), want nothing", all, err)
 		}
 		for _, home := range f.Homes {
 			events, err := record.Read(home)
@@ -62,6 +62,7 @@ func TestAStudyWaitsForVersions(t *testing.T) {
 		f.end(0)
 		f.older = false
 		f.start(0)
+		f.answerAll(name, 0)
 		for i := range 4 {
 			f.wait(i, name, proposal.Finished)
 		}

@@ -56,6 +56,8 @@ func (s *Service) view() proposal.Sight {
 		Name:   func(p protocol.Party) string { return words.Name(s.hospital.Name(p)) },
 		Waited: s.hasWaited,
 		Visits: s.visitsOf,
+
+		Outdated: s.whyOutdated,
 	}
 
 	s.visits.observe(sight.Here, s.hospital.Roster.Thresholds().Quorum(), time.Now())

@@ -45,7 +45,7 @@ Odds = "glmer(died ~ age + (1 | hospital), binomial)"
 		if err == nil || !strings.Contains(err.Error(), "no longer answers") {
 			t.Errorf("approving it: %v", err)
 		}
-		f.answer(0, "mixed", false)
+		f.until(0, "mixed", "has ended here", func(l Listed) bool { return strings.Contains(l.Now, methodIsGone) })
 
 		files := map[string][]byte{proposal.StudyFile: []byte(text), "dictionary.toml": []byte(dictionary)}
 		if _, err := client.Propose(t.Context(), Wanted{Person: "L. Keller", Files: files}); err == nil {

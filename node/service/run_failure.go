@@ -9,6 +9,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/node"
 	"consilium/node/budget"
+	"consilium/node/driver"
 	"consilium/node/mpc"
 	"consilium/node/policy"
 	"consilium/node/repeat"
@@ -58,7 +59,7 @@ func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
 	case errors.As(err, &bug):
 		h.hospital.Logger.Error("a study has panicked: please report this", "study", study.Name, "panic", bug.Kind, "stack", bug.Stack)
 		h.withdraw(study, err, bug.Error())
-	case errors.Is(err, binding.ErrOtherTable):
+	case errors.Is(err, binding.ErrOtherTable), errors.Is(err, driver.ErrPledged):
 		h.withdraw(study, err, err.Error())
 	case errors.Is(err, analysis.ErrOutdated):
 		h.withdraw(study, err, analysis.ErrOutdated.Error())

@@ -23,7 +23,6 @@ import (
 	"consilium/node/study/defaults"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
-	"consilium/protocol"
 )
 
 // A study with noise is proposed like any other. Where it costs more than is left it cannot be approved.
@@ -260,38 +259,9 @@ func TestAProposalOfAPrivateProgramRecordsItsDefaults(t *testing.T) {
 				}
 			}
 
-			if files, err := client.Files(t.Context(), "net"); err != nil || string(files[proposal.StudyFile]) != want {
+			if files, err := client.Files(t.Context(), "net"); err != nil || string(files[proposal.StudyFile]) != firstLine+want {
 				t.Errorf("the proposal of %d weights is %q (%v)", weights, files[proposal.StudyFile], err)
 			}
-		}
-	})
-}
-
-// Release 0.4.0 recorded no defaults. The files of its open proposal must remain that study, or it would be charged twice.
-func TestAnOpenProposalWithoutDefaultsGetsNone(t *testing.T) {
-	long.SkipIfShort(t)
-	t.Parallel()
-
-	synctest.Test(t, func(t *testing.T) {
-		s := newFederation(t, 3).services[0]
-		files := privateProgramFiles(4)
-		p := &proposal.Proposal{Files: files}
-		spec, err := p.Parse(protocol.Hash{})
-		require.NoError(t, err)
-		completed := func() string {
-			w := Wanted{Files: files}
-			require.NoError(t, s.addDefaults(t.Context(), spec, &w))
-			return string(w.Files[proposal.StudyFile])
-		}
-		written := string(spec.Text())
-		if completed() == written {
-			t.Fatal("a new proposal gets no defaults")
-		}
-
-		_, _, err = s.proposeNew(t.Context(), p, spec, false)
-		require.NoError(t, err)
-		if text := completed(); text != written {
-			t.Errorf("the open proposal would be repeated as %q", text)
 		}
 	})
 }

@@ -50,7 +50,7 @@ func TestAProgramIsProposed(t *testing.T) {
 	refused, err := client.Show(t.Context(), "images", "")
 	require.NoError(t, err)
 	files, err := client.Files(t.Context(), "images") // people can read what they approve
-	if err != nil || string(files[proposal.StudyFile]) != text || !bytes.Equal(files["program.toml"], bundle.Encode()) {
+	if err != nil || string(files[proposal.StudyFile]) != firstLine+text || !bytes.Equal(files["program.toml"], bundle.Encode()) {
 		t.Fatal(files, err)
 	}
 	if _, err = client.Answer(t.Context(), "images", Reply{

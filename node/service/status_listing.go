@@ -305,7 +305,7 @@ func (s *Service) describeEnding(e *catalogue.Entry) *Ended {
 		case said == nil || said.Stage != proposal.No:
 		case !said.Follows:
 			return &Ended{e.Roster.Name(party + 1), said.Person, said.Reason, said.Begun}
-		case others.Reason == "" || strings.Contains(said.Reason, couldNotCompute): // a failure is the cause, and the others only followed
+		case others.Reason == "" || strings.Contains(said.Reason, couldNotCompute) || isEndedByUpgrade(said): // the others only followed
 			others.Reason = said.Reason
 		}
 	}

@@ -3,7 +3,7 @@ package study
 import "fmt"
 
 // The keys stopping and carry say how a training treats absent hospitals. Like selection, both change the state that hospitals share,
-// so a study without them trains as in release 0.7.0, and the proposer's node writes them into new proposals.
+// so a stored study without them does without, and package newstudy writes them into new studies.
 
 // Values of the key stopping.
 const (

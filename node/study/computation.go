@@ -1,5 +1,7 @@
 package study
 
+import "cmp"
+
 // Kind is one of the five kinds of study.
 type Kind string
 
@@ -56,3 +58,11 @@ func (k Kind) Computation() int { return Computations[k] }
 
 // IsFromEarlierRelease reports whether a stored study was written under a lower number than this release's, or under none.
 func (s *Study) IsFromEarlierRelease() bool { return s.Computation < s.Kind().Computation() }
+
+// Retired returns why this release cannot compute a stored study as it was approved, or nil.
+func (s *Study) Retired() error {
+	if !s.Asks() {
+		return nil
+	}
+	return cmp.Or(s.Refusal(), s.Questions().Retired())
+}

@@ -40,6 +40,16 @@ func Read(file string) (*Study, error) {
 	return s, nil
 }
 
+// WithText returns the study of another text, beside the files of a study from [Read].
+func (s *Study) WithText(text []byte) (*Study, error) {
+	other, err := Parse(text, Beside(s.file.folder))
+	if err != nil {
+		return nil, err
+	}
+	other.file.folder = s.file.folder
+	return other, nil
+}
+
 // Folder returns the folder in which Read found the study, or "" if the study did not come from a file.
 func (s *Study) Folder() string { return s.file.folder }
 

@@ -74,6 +74,16 @@ leave_out() {
 # build FILE FLAGS... builds the program as it is, or changed by the flags.
 build() { (cd "$ROOT" && CGO_ENABLED=0 go build -o "$@"); }
 
+# last_release sets RELEASED to the program of release 0.17.0, unless it names one, and HN to this one.
+last_release() {
+  [ -n "${HN:-}" ] || { HN=$W/hospital-node && build "$HN" ./cmd/hospital-node; } || exit 1
+  [ -z "${RELEASED:-}" ] || return 0
+  git -C "$ROOT" cat-file -e 3fc57ca9 2>/dev/null || leave_out "this clone lacks the history of release 0.17.0 (git fetch --unshallow)"
+  RELEASED=$W/released
+  mkdir source && git -C "$ROOT" archive 3fc57ca9 | tar -x -C source || exit 1
+  ROOT=$W/source build "$RELEASED" -buildvcs=false ./cmd/hospital-node || exit 1
+}
+
 # federation NAME...: homes, cards, a signed roster, and the study: ROUNDS rounds with ticks
 # of TICK, and further lines in STUDY.
 federation() {

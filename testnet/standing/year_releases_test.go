@@ -13,8 +13,8 @@ import (
 	"consilium/node/service"
 )
 
-// A year may begin with hospitals on an earlier release, which upgrade one after the other. Until the last one has done so, the
-// federation runs only what both releases compute alike: the training of a task.
+// A year may begin with hospitals on an earlier release, which upgrade one after the other. No study runs until the last one
+// has done so.
 
 // isOld reports whether a hospital still runs the earlier release.
 func (y *year) isOld(r *Resident) bool { return r.program != "" }
@@ -27,13 +27,9 @@ func (y *year) old() *Resident {
 	return nil
 }
 
-// draft writes a study: a question, or a task on shares, which is the only kind that runs beside the earlier release.
-func (y *year) draft(name string, number int, task bool) (map[string][]byte, error) {
+// draft writes the study of a month.
+func (y *year) draft(name string, number int) (map[string][]byte, error) {
 	head := fmt.Sprintf("name = %q\ntick = \"20ms\"\n", name)
-	if task { // without test patients, because the releases state different errors for an AUC
-		return map[string][]byte{"study.toml": []byte(head + "task = \"synthetic\"\nscheme = \"spdz\"\nrounds = 2\ntest_fraction = 0\n")}, nil
-	}
-
 	dictionary, err := os.ReadFile(filepath.Join(y.dir, "dictionary.toml"))
 	text := fmt.Sprintf("%sdictionary = \"dictionary.toml\"\n[analysis]\n%s\n", head, yearStudies[number%len(yearStudies)])
 	return map[string][]byte{"study.toml": []byte(text), "dictionary.toml": dictionary}, err
@@ -44,7 +40,7 @@ func (y *year) draft(name string, number int, task bool) (map[string][]byte, err
 func (y *year) upgrades(ctx context.Context, who *Resident, number int) error {
 	var waiting *studyRun
 	if y.isOld(who) && len(slices.DeleteFunc(slices.Clone(y.federation.members), y.isOld)) == len(y.federation.members)-1 {
-		files, err := y.draft("before-the-last-upgrade", number, false)
+		files, err := y.draft("before-the-last-upgrade", number)
 		if err != nil {
 			return err
 		}
@@ -52,11 +48,8 @@ func (y *year) upgrades(ctx context.Context, who *Resident, number int) error {
 		if waiting, err = y.federation.propose(ctx, files, by.Name, nil, y.Tell); err != nil {
 			return err
 		}
-		if err := waiting.approve(ctx); err != nil {
-			return err
-		}
-		names := func(s service.Listed) bool { // it stays "asked", since approvals do not pass between the two versions
-			return strings.Contains(strings.ToLower(s.Now), "waits until "+who.Name+" installs")
+		names := func(s service.Listed) bool {
+			return strings.Contains(strings.ToLower(s.Now), who.Name+" runs version") && strings.Contains(s.Now, "must install")
 		}
 		if err := waiting.waitUntil(ctx, func(all []service.Listed) bool { return slices.ContainsFunc(all, names) }); err != nil {
 			return fmt.Errorf("nobody says that a study waits for %s to upgrade: %w", who.Name, err)

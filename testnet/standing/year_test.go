@@ -36,7 +36,7 @@ type yearPlan struct {
 	Members  int // times that a hospital joins, or one leaves
 	Moves    int // to another address
 	Disks    int // that are lost, and restored from a back-up
-	Upgrades int // of hospitals that run the program Before until then, one after the other in the middle of the year
+	Upgrades int // of hospitals that run the program Before until then, one after the other before the first study
 	Kills    int // while a study waits, begins or runs
 	Seed     uint64
 	Before   string       // an earlier release; empty: upgrades are restarts
@@ -136,14 +136,11 @@ func (y *year) draw() (events map[int][]string, kills map[int]int) {
 		times int
 	}{{memberChanges, y.Members}, {moves, y.Moves}, {diskLoss, y.Disks}} {
 		for range e.times {
-			at := 1 + y.random.IntN(y.Studies-1) // the first study is before all
+			at := 1 + y.random.IntN(y.Studies-1) // the first study follows only the upgrades
 			events[at] = append(events[at], e.kind)
 		}
 	}
-	for i := range y.Upgrades {
-		at := y.Studies * (2 + i) / (3 + y.Upgrades)
-		events[at] = append(events[at], upgrade)
-	}
+	events[0] = slices.Repeat([]string{upgrade}, y.Upgrades)
 	for range y.Kills {
 		kills[y.random.IntN(y.Studies)]++
 	}
@@ -159,7 +156,7 @@ func (y *year) log(format string, args ...any) {
 // study proposes a study, and runs it to its end.
 func (y *year) study(ctx context.Context, number, kills int) error {
 	name := fmt.Sprintf("study-%02d", number+1)
-	files, err := y.draft(name, number, y.old() != nil)
+	files, err := y.draft(name, number)
 	if err != nil {
 		return err
 	}
@@ -449,7 +446,7 @@ func released(t *testing.T) string {
 	if program := os.Getenv("CONSILIUM_BEFORE"); program != "" {
 		return program
 	}
-	const release = "ffc1f94e"
+	const release = "3fc57ca9"
 	if exec.Command("git", "cat-file", "-e", release+"^{commit}").Run() != nil {
 		t.Skipf("this clone lacks the history with release %s: git fetch --unshallow", release)
 	}

@@ -6,7 +6,7 @@ import (
 )
 
 // addedLine matches a first line that a function of this package has put before a study's text.
-var addedLine = regexp.MustCompile(`^(\x{feff}?)(quorum = "(?:safe|strict)"|selection = "fullest"|stopping = "all"|carry = true|scheme = "masked")\n`)
+var addedLine = regexp.MustCompile(`^(\x{feff}?)(quorum = "(?:safe|strict)"|selection = "fullest"|stopping = "all"|carry = true|scheme = "masked"|computation = \d+)\n`)
 
 // IsProposalOf reports whether a proposed text is the written one, apart from the defaults in its first lines and its calls.
 func IsProposalOf(proposed, written []byte) bool {

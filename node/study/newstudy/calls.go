@@ -8,13 +8,10 @@ import (
 // withCallOptions returns the study with the default options in each call of nnet, and refuses a method that is retired. The other
 // defaults depend on these calls.
 func withCallOptions(s *study.Study, f Federation, read func(name string) ([]byte, error)) (*study.Study, error) {
-	if !s.Asks() {
-		return s, nil
-	}
-	if err := s.Questions().Retired(); err != nil {
+	if err := s.Retired(); err != nil {
 		return nil, err
 	}
-	if f.Without.CallOptions || s.Questions().Weights() == 0 {
+	if !s.Asks() || f.Without.CallOptions || s.Questions().Weights() == 0 {
 		return s, nil
 	}
 	return study.Parse(defaults.WithCallOptions(s.Text()), read)

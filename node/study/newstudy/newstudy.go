@@ -1,4 +1,4 @@
-// Package newstudy gives a new study its defaults, whether it is proposed, demonstrated or swept.
+// Package newstudy gives a new study its defaults, whether it is proposed, rehearsed or run by hand.
 //
 // A key that a study lacks must keep its meaning, because stored studies were approved and begun with it. A better default is therefore
 // written into the text of each new study. Package defaults edits the text, and this one, which can import study, decides on the edits.
@@ -28,7 +28,6 @@ type Federation struct {
 type Keys struct {
 	Colluders    bool // the quorum that this key asks for
 	StrictQuorum bool // that quorum, if it is the strict one
-	SafeQuorum   bool
 	Selection    bool
 	Stopping     bool
 	Carry        bool
@@ -78,7 +77,7 @@ func Versions(s *study.Study, f Federation, read func(name string) ([]byte, erro
 	return all, nil
 }
 
-// steps returns a study as it was written, and after each default that [Next] gives it. The scheme of [withMasked] comes last.
+// steps returns a study as it was written, and after each default that [Next] gives it. The scheme and the number come last.
 func steps(s *study.Study, f Federation, read func(name string) ([]byte, error)) ([]*study.Study, error) {
 	s, err := withCallOptions(s, f, read)
 	if err != nil {
@@ -92,7 +91,8 @@ func steps(s *study.Study, f Federation, read func(name string) ([]byte, error))
 			if masked := withMasked(s, f, read); masked != nil {
 				all = append(all, masked)
 			}
-			return all, nil
+			numbered, err := withComputation(all[len(all)-1], read)
+			return append(all, numbered), err
 		}
 
 		if s, err = study.Parse(text, read); err != nil {
@@ -115,7 +115,7 @@ func Next(s *study.Study, f Federation) []byte {
 	}
 
 	switch {
-	case !f.Without.SafeQuorum && s.DefaultsToSafeQuorum(f.Thresholds):
+	case s.DefaultsToSafeQuorum(f.Thresholds):
 		return defaults.WithSafeQuorum(s.Text())
 	case !f.Without.Selection && s.DefaultsToFullest():
 		return defaults.WithFullest(s.Text())

@@ -1,7 +1,6 @@
 package newstudy
 
 import (
-	"slices"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -40,15 +39,6 @@ func TestMaskedIsTheDefaultWithByzantineMembers(t *testing.T) {
 		proposal := versions[len(versions)-1]
 		if proposal.Scheme != c.want || !defaults.IsProposalOf(proposal.Text(), written.Text()) {
 			t.Errorf("with f = %d, want scheme %s and the written text in:\n%s", c.liars, c.want, proposal.Text())
-		}
-
-		// A private study that is proposed again after an upgrade must not be charged twice.
-		f.Without.Masked = true
-		earlier, err := Complete(written, f, read)
-		require.NoError(t, err)
-		isEarlier := func(s *study.Study) bool { return s.Hash() == earlier.Hash() }
-		if earlier.Scheme != written.Scheme || !slices.ContainsFunc(versions, isEarlier) {
-			t.Errorf("the versions lack the proposal of 0.9.0:\n%s", earlier.Text())
 		}
 	}
 }

@@ -130,6 +130,9 @@ type Sight struct {
 	Waited func(*Study) bool         // whether it has waited for approved hospitals as long as the study says
 	Name   func(protocol.Party) string
 
+	// Outdated returns why this release does not go on with a study of an earlier one, or "". It may be nil.
+	Outdated func(*Study) string
+
 	// Visits returns the hospitals that have been connected at some time since a study has had its approvals, and those that have been
 	// away for as long as the study waits. If it is nil, no study starts in turns.
 	Visits func(*Study) (seen, overdue protocol.Set)
@@ -184,6 +187,12 @@ func (s *Study) hasEnd() bool { _, ok := s.End(); return ok }
 
 // reasonToEnd says why a study ends without results for a hospital that has not rejected it. It returns "" if the study continues.
 func (s *Study) reasonToEnd(mine *Statement, sight Sight) string {
+	if sight.Outdated != nil && s.State() != Over {
+		if why := sight.Outdated(s); why != "" {
+			return why
+		}
+	}
+
 	refused := s.partiesWhere((*Statement).refuses).Parties()
 	if len(refused) == 0 {
 		// Without a refusal, only a study that needs all hospitals can end: when all have approved, and the wait for one that is

@@ -62,7 +62,7 @@ var table = map[Class]*regexp.Regexp{
 	),
 	Guard: anyOf(
 		`paid`, `in-doubt`, `run`, `step\.json`, // the privacy budget
-		`begun`, `roster`, `restarted\.json`, `input`, `recall`, // against computing the study a second time
+		`begun`, `roster`, `restarted\.json`, `input`, `recall`, `by-hand\.json`, // against computing the study a second time
 		`table`, `table-reader`, `binding-\d+`, // later snapshots are compared with those that studies have used
 		overFile, deletedFile, completeFile,
 	),

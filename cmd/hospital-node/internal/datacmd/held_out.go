@@ -98,9 +98,14 @@ func FindStudyIn(a *cli.App, home, name string) (*study.Study, *roster.Roster, e
 	if err != nil {
 		return nil, nil, err
 	}
-	s, err := study.Read(name)
-	if err == nil {
-		_, err = s.Settle(members.Thresholds())
+	written, err := study.Read(name)
+	if err != nil {
+		return nil, nil, err
 	}
-	return s, members, err
+	byHand, err := job.FindByHand(home, written, members.Thresholds())
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", name, err)
+	}
+	_, err = byHand.Study.Settle(members.Thresholds())
+	return byHand.Study, members, err
 }

@@ -47,6 +47,8 @@ type runFlags struct {
 	wait     bool
 	approve  []string
 	control  int
+
+	asWritten bool
 }
 
 // NewRun returns the command `run`.
@@ -60,7 +62,8 @@ func NewRun(a *cli.App) *cobra.Command {
 		Long: "Runs until it is stopped, and takes part in the studies that this hospital approves (`hospital-node\n" +
 			"study list`).\n\n" +
 			"With --study it runs only that study, which the other hospitals also start by hand, and then exits.\n" +
-			"Hospitals may join late, leave and return: the node waits for a quorum, and resumes after a restart.",
+			"Hospitals may join late, leave and return: the node waits for a quorum, and resumes after a restart.\n" +
+			"A file that this home has run before resumes its study, with the settings that it began with.",
 		Example: "  hospital-node run --home north\n  hospital-node run --home north --study study.toml --data processed.cleveland.data",
 		RunE:    a.Reports(func(cmd *cobra.Command, _ []string) (any, error) { return runNode(cmd.Context(), a, f) }),
 	}
@@ -68,6 +71,7 @@ func NewRun(a *cli.App) *cobra.Command {
 	cli.HomeFlag(cmd, &f.home)
 	flags.StringVar(&f.roster, "roster", "", "the signed roster (default: roster.toml in the home)")
 	flags.StringVar(&f.study, "study", "", "run only this study file, and exit when it ends")
+	flags.BoolVar(&f.asWritten, "as-written", false, "add no defaults to the study file, to join a study that others began before 0.18.0")
 	flags.StringVar(&f.data, "data", "",
 		"this hospital's table (default: data in config.toml, for questions file in table.toml; invented for task synthetic)")
 	cli.EncodingFlag(cmd, &f.encoding)
@@ -116,7 +120,11 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 	if err := migrate.Home(f.home, a.Logger()); err != nil {
 		return nil, err
 	}
-	j, options, err := f.prepare(ctx, a)
+	settings, members, byHand, err := f.readFiles()
+	if err != nil {
+		return nil, cli.BadInput(err)
+	}
+	j, options, err := f.prepare(ctx, a, settings, members, byHand.Study)
 	if err != nil {
 		return nil, err
 	}
@@ -137,6 +145,9 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 		return nil, err
 	}
 	tuneRuntime(h.Parties())
+	if err := byHand.Save(f.home); err != nil {
+		return nil, err
+	}
 
 	show := &job.Follower{Hospital: h, Timeout: f.timeout, Say: a.Progressf, Brief: j.Study.Kind() == study.Program}
 	o := job.Options{
@@ -188,9 +199,9 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 	return report, err
 }
 
-// prepare reads the home, the roster and the study, and makes this hospital's job. It fails unless the operator has consented to what
-// the study reveals.
-func (f *runFlags) prepare(ctx context.Context, a *cli.App) (*job.Job, node.Options, error) {
+// prepare makes this hospital's job. It fails unless the operator has consented to what the study reveals.
+func (f *runFlags) prepare(ctx context.Context, a *cli.App, home node.Settings, r *roster.Roster,
+	s *study.Study) (*job.Job, node.Options, error) {
 	// A spent privacy budget is no mistake in the arguments, and keeps its own exit code.
 	fail := func(err error) (*job.Job, node.Options, error) {
 		if !cli.As[*budget.SpentError](err) {
@@ -199,10 +210,6 @@ func (f *runFlags) prepare(ctx context.Context, a *cli.App) (*job.Job, node.Opti
 		return nil, node.Options{}, err
 	}
 
-	home, r, s, err := readFiles(f)
-	if err != nil {
-		return fail(err)
-	}
 	why, err := s.Settle(r.Thresholds()) // chooses the scheme where the file leaves it open
 	if err != nil {
 		return fail(err)
@@ -297,15 +304,27 @@ func (f *runFlags) checkConsent(a *cli.App, j *job.Job) error {
 }
 
 // readFiles reads the home's settings, the roster and the study.
-func readFiles(f *runFlags) (home node.Settings, r *roster.Roster, s *study.Study, err error) {
+func (f *runFlags) readFiles() (home node.Settings, r *roster.Roster, byHand *job.ByHand, err error) {
 	if home, err = node.ReadSettings(f.home); err != nil {
 		return home, nil, nil, err
 	}
 	if r, err = roster.Read(cmp.Or(f.roster, filepath.Join(f.home, "roster.toml"))); err != nil {
 		return home, nil, nil, err
 	}
-	s, err = study.Read(f.study)
-	return home, r, s, err
+	written, err := study.Read(f.study)
+	if err != nil {
+		return home, nil, nil, err
+	}
+
+	if f.asWritten || f.control > 0 { // a testnet has written the defaults already
+		byHand = job.AsWritten(written)
+	} else if byHand, err = job.FindByHand(f.home, written, r.Thresholds()); err != nil {
+		return home, nil, nil, fmt.Errorf("%s: %w", f.study, err)
+	}
+	if why := byHand.Study.Retired(); why != nil {
+		err = fmt.Errorf("%s was begun by an earlier release and cannot go on, but the home keeps what it has so far: %w", f.study, why)
+	}
+	return home, r, byHand, err
 }
 
 // minMembersForSlack is the size from which a node spends more on waking up than a millisecond of delay would cost it.

@@ -1,0 +1,106 @@
+package job
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"consilium/internal/base/durable"
+	"consilium/node"
+	"consilium/node/store"
+	"consilium/node/study"
+	"consilium/node/study/newstudy"
+	"consilium/node/study/studyfiles"
+	"consilium/protocol"
+)
+
+// byHandFile, in the folder of a study that was started by hand, holds its [ByHand].
+const byHandFile = "by-hand.json"
+
+// ByHand is what a study's file stands for in one home. The home keeps it, because other defaults or another roster would make a second
+// study of the same file, which would spend the privacy budget again.
+type ByHand struct {
+	Study *study.Study `json:"-"` // not settled yet
+
+	Written protocol.Hash `json:"written"` // of the study as its file has it
+	Text    string        `json:"text"`    // with the defaults
+}
+
+// FindByHand returns the study that a home has begun from an unchanged file, or else a new one, with the defaults of a federation with the
+// thresholds t. written is from [study.Read].
+func FindByHand(home string, written *study.Study, t protocol.Thresholds) (*ByHand, error) {
+	text, err := findBegunText(home, written)
+	if err != nil {
+		return nil, err
+	}
+	if text == nil {
+		completed, err := newstudy.Complete(written, newstudy.Federation{Thresholds: t}, study.Beside(written.Folder()))
+		if err != nil {
+			return nil, err
+		}
+		text = completed.Text()
+	}
+
+	s, err := written.WithText(text)
+	return &ByHand{Study: s, Written: written.Hash(), Text: string(text)}, err
+}
+
+// AsWritten returns a study that gets no defaults, because others have begun it without them.
+func AsWritten(written *study.Study) *ByHand {
+	return &ByHand{Study: written, Written: written.Hash(), Text: string(written.Text())}
+}
+
+// Save makes the home remember the study. The caller holds the home's lock.
+func (b *ByHand) Save(home string) error {
+	dir := node.StudyDir(home, b.Study.Hash())
+	if _, err := os.Stat(filepath.Join(dir, byHandFile)); err == nil {
+		return nil
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	if err := durable.SyncDir(filepath.Dir(dir)); err != nil {
+		return err
+	}
+	return durable.WriteJSON(filepath.Join(dir, byHandFile), b)
+}
+
+// findBegunText returns the text under which a home has begun a file's study, or nil.
+func findBegunText(home string, written *study.Study) ([]byte, error) {
+	// Releases up to 0.17.0 ran a file as it was written, and kept no byHandFile.
+	dir := node.StudyDir(home, written.Hash())
+	if begun, err := hasBegun(dir); begun || err != nil {
+		return written.Text(), err
+	}
+
+	files, err := durable.Glob(filepath.Dir(dir), filepath.Join("*", byHandFile))
+	if err != nil {
+		return nil, err
+	}
+	for _, file := range files {
+		var saved ByHand
+		data, err := os.ReadFile(file)
+		if err == nil {
+			err = json.Unmarshal(data, &saved)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("%s cannot be read, and may be this study's: restore it from a backup (%w)", file, err)
+		}
+		if saved.Written == written.Hash() {
+			return []byte(saved.Text), nil
+		}
+	}
+	return nil, nil
+}
+
+// hasBegun reports whether a study has been started in a folder. A mere trial of its program leaves files of other classes.
+func hasBegun(dir string) (bool, error) {
+	for _, class := range []studyfiles.Class{studyfiles.Guard, studyfiles.Secret} {
+		if files, err := studyfiles.List(dir, class); len(files) > 0 || err != nil {
+			return true, err
+		}
+	}
+	_, _, found, err := store.ReadState(dir)
+	return found, err
+}

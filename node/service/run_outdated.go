@@ -1,0 +1,57 @@
+package service
+
+import (
+	"strings"
+
+	"consilium/node/study/newstudy"
+	"consilium/node/study/proposal"
+)
+
+// A study of an earlier release goes on only if this release computes what was approved. Otherwise each upgraded node says no to it, as
+// it does after another hospital's withdrawal. Its text, record, charge and sets stay as they are, and so does its model so far.
+
+// The reasons for such a no, which all begin with endedByUpgrade.
+const (
+	endedByUpgrade = "the upgrade has ended it"
+	methodIsGone   = endedByUpgrade + ", because its method no longer exists"
+	lacksDefaults  = endedByUpgrade + ", because it lacks safeguards that every new study gets. Propose it again from an upgraded hospital"
+)
+
+// whyOutdated implements [proposal.Sight.Outdated].
+func (s *Service) whyOutdated(p *proposal.Study) string {
+	if !p.Spec.IsFromEarlierRelease() {
+		return ""
+	}
+	if p.Spec.Retired() != nil {
+		return methodIsGone
+	}
+
+	// Weaker settings end only a study that has yet to begin. It may come from a member that has not upgraded.
+	if p.Begun() || p.TakePart().Len() > 0 {
+		return ""
+	}
+	lacks, isKnown := s.lacksDefaults[p.ID]
+	if !isKnown {
+		unsettled, err := p.Proposal.Parse(p.ID)
+		read := func(name string) ([]byte, error) { return p.Proposal.Files[name], nil }
+		lacks = err == nil && newstudy.LacksDefaults(unsettled, s.hospital.Roster.Thresholds(), read)
+		s.lacksDefaults[p.ID] = lacks
+	}
+	if lacks {
+		return lacksDefaults
+	}
+	return ""
+}
+
+// isEndedByUpgrade reports whether a statement is the no of a node that has found the study outdated. It may be nil.
+func isEndedByUpgrade(said *proposal.Statement) bool {
+	return said != nil && said.Follows && strings.HasPrefix(said.Reason, endedByUpgrade)
+}
+
+// describeOutdatedEnd says why the upgrade has ended a study, with the replacement of a method that is gone.
+func describeOutdatedEnd(p *proposal.Study, reason string) string {
+	if err := p.Spec.Retired(); err != nil {
+		reason += ": " + err.Error()
+	}
+	return (&Ended{Reason: reason}).String()
+}
