@@ -73,10 +73,10 @@ consilium.fit(model, data, test=data, epochs=2, best="auc")
 	}
 
 	command, files := fmt.Sprintf("program = '%s train.py'\n", python), map[string]string{"train.py": script}
-	expect("a new run", pack(command, "", files), "control =", "breaks_ties =", "round integers")
-	earlier := pack("# One run of a sweep by release 0.16.0. \n"+command, "", files)
-	expect("a saved run", earlier)
+	earlier := pack(command, "", files)
+	expect("a new run", earlier, "control =", "breaks_ties =", "round integers")
 
+	earlier.JointNorms.Control, earlier.Loop.BreaksTies = 0, false
 	earlier.Run, earlier.Files = []string{"train.py"}, []trainer.File{{Name: "train.py", Text: script}}
 	files = map[string]string{"p.toml": string(earlier.Encode())}
 	expect("a pack", pack(fmt.Sprintf("program = '%s'\n", python), "file = 'p.toml'\n", files), "round integers")

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -221,17 +222,60 @@ printf '\0\0\0\0'
 cat >/dev/null
 `
 
-func TestASavedRunPacksItsProgramAsItsReleaseDid(t *testing.T) {
+func TestASavedRunOfAnotherReleaseKeepsTheCorrectionsOfItsPack(t *testing.T) {
 	long.SkipIfShort(t)
-	for release, known := range map[string]int{"0.7.0": 0, "0.8.0": 2, node.Version: 4} {
-		manifest := write(t, fmt.Sprintf("program = 'sh train.sh'\nreplay.release = %q\n[study]\ntask = 'synthetic'\n", release), nil)
+	packOf := func(head, tail string) string {
+		manifest := write(t, "program = 'sh train.sh'\n"+head+"[study]\ntask = 'synthetic'\n"+tail, nil)
 		require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(manifest), "train.sh"), []byte(correctedProgram), 0o600))
+		return string(swept(t, manifest).studyFiles["program.toml"])
+	}
+	current := packOf("away = 0\n", "")
+	earlier := strings.Replace(current, `, "raw_outcome"`, "", 1)
+	saved := fmt.Sprintf("[saved]\npack = %q\n", earlier)
 
-		packed := string(swept(t, manifest).studyFiles["program.toml"])
-		for i, key := range []string{"constant = ", "corrections = ", "mean_output = ", `raw_outcome"]`} {
-			if want := i < known; strings.Contains(packed, key) != want {
-				t.Errorf("a run of %s packs this, want the key %q to be there: %v\n%s", release, key, want, packed)
-			}
+	for _, c := range []struct{ release, tail, want string }{
+		{"0.8.0", saved, earlier},
+		{"0.8.0", "", current},
+		{node.Version, saved, current},
+	} {
+		if got := packOf(fmt.Sprintf("replay.release = %q\n", c.release), c.tail); got != c.want || earlier == current {
+			t.Errorf("a run of %s with %q packs\n%s\nwant\n%s", c.release, c.tail, got, c.want)
 		}
+	}
+}
+
+func TestASavedRunOfAnotherReleaseKeepsItsDictionary(t *testing.T) {
+	long.SkipIfShort(t)
+	rows := "age,code,y\n"
+	for i := range 240 {
+		rows += fmt.Sprintf("%d,%d,%d\n", 20+i*7%60, i%13, i*i/3%2)
+	}
+	dir := t.TempDir()
+	sweepInto(t, dir, write(t, "away = 0\nruns = 1\ndata = 't.csv'\nstudy.analysis.q = 'nnet(y ~ ., rounds = 3)'\n", map[string]string{"t.csv": rows}))
+	file := filepath.Join(dir, "runs", "away-0-seed-0.toml")
+	m, _, err := decodeManifest(file)
+	require.NoError(t, err)
+	if !strings.Contains(m.Study.Analysis["q"], "redraw = TRUE") {
+		t.Errorf("the saved call lacks its defaults: %s", m.Study.Analysis["q"])
+	}
+
+	const missed = "the saved state is not reached"
+	again := func() string {
+		text, err := encodeManifest(m)
+		require.NoError(t, err)
+		require.NoError(t, os.WriteFile(file, text, 0o600))
+		return strings.Join(strings.Fields(sweepInto(t, "", file).Text()), " ")
+	}
+
+	// Today's draft gains a variable, as it might by another rule.
+	m.Replay.Release = "0.17.0"
+	wider := regexp.MustCompile(`(?m)^(\d+)(,.*)$`).ReplaceAllString(rows, "$1$2,1$1")
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "runs", m.Folder, "t.csv"), []byte(strings.Replace(wider, ",y", ",y,more", 1)), 0o600))
+	if text := again(); strings.Contains(text, missed) {
+		t.Errorf("with its dictionary, the run says: %s", text)
+	}
+	m.Saved = nil
+	if text := again(); !strings.Contains(text, missed+": release 0.17.0 has saved no dictionary") {
+		t.Errorf("without its dictionary, the run says: %s", text)
 	}
 }

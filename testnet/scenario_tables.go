@@ -38,7 +38,6 @@ type Asked struct {
 	questions []string // as they are written, for the variables that group rows
 	levels    []string // as in [rehearsal.Demo]
 	complete  any      // the study's key of that name
-	savedBy   string   // the release whose sweep has saved the run, or ""
 }
 
 // FileTables reads a person's own tables: files, or a table.toml for each. Each of several tables becomes a hospital, named by
@@ -61,12 +60,6 @@ func (a Asked) forCohort() cohort.Asked {
 		Encoding:   a.Encoding,
 		Split:      a.Split,
 		Seed:       a.Seed,
-
-		AsRelease090:  draftedAs090(a.savedBy),
-		AsRelease0110: draftedAs0110(a.savedBy),
-		AsRelease0120: draftedAs0120(a.savedBy),
-		AsRelease0130: draftedAs0130(a.savedBy),
-		AsRelease0140: draftedAs0140(a.savedBy),
 	}
 }
 

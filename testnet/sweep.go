@@ -283,7 +283,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 	f := &sweep.Federation{Study: s.study, Links: &s.links, Key: s.key, Thresholds: s.study.RoundThresholds(s.t), Faults: s.faults, Seed: seed}
 	f.Trains = s.workload.traits().trainsBySums
 	if e.Replay != nil {
-		f.SavedSets = e.Replay.Sets
+		f.Saved = &sweep.Saved{Sets: e.Replay.Sets, State: e.Replay.State, WhyOtherState: e.whyOtherState(e.file)}
 	}
 	if err := e.timing.Complete(f, s.names(), away); err != nil {
 		return nil, &InputError{Cause: err}

@@ -112,6 +112,10 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 		return nil, err
 	}
 
+	if m.Saved, err = e.savedInputs(run.Seed); err != nil {
+		return nil, err
+	}
+
 	// The sets do not determine a private training, whose nodes draw secret noise, or one with a rank, whose error feedback depends on
 	// the steps that a hospital computed while it was left out.
 	onNodes := "real nodes run the same absences."

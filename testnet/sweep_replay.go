@@ -26,6 +26,7 @@ type replay struct {
 	workload
 	sets  []protocol.Set // by round
 	state string
+	why   string // what can lead to another state
 }
 
 // checkTimedKeys refuses the keys of a sweep in a run of nodes, unless the nodes replay one of its runs. They then do without its
@@ -43,8 +44,8 @@ func (m *Manifest) checkTimedKeys(file input.File, mode string) error {
 	return nil
 }
 
-func newReplay(s *scenario, saved *ManifestReplay) (workload, error) {
-	r := &replay{workload: s.workload, state: saved.State}
+func newReplay(s *scenario, saved *ManifestReplay, why string) (workload, error) {
+	r := &replay{workload: s.workload, state: saved.State, why: why}
 	for _, names := range saved.Sets {
 		var set protocol.Set
 		for name := range strings.FieldsSeq(names) {
@@ -89,6 +90,9 @@ func (r *replay) verify(n *network) (*verdict, error) {
 		if sweep.StateDigest(h.state) != r.state {
 			wrong = append(wrong, h.name+" has another state")
 		}
+	}
+	if wrong != nil {
+		wrong[0] += " (" + r.why + ")"
 	}
 	v.check("the nodes end with the weights of the simulated run", wrong, "bit for bit")
 	return v, nil

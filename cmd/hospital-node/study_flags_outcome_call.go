@@ -7,23 +7,15 @@ import (
 
 // This file gathers what the flags and the earlier sums decide about the call of --outcome.
 
-// release returns the release whose call --outcome stands for.
-func (d *design) release() outcome.Release {
-	if len(d.barred) > 0 {
-		return outcome.Release0120
-	}
-	return outcome.Current
-}
-
-// request returns what the flags decide about a release's call.
-func (d *design) request(release outcome.Release) outcome.Request {
+// request returns what the flags decide about the call.
+func (d *design) request() outcome.Request {
 	return outcome.Request{
-		Release:        release,
 		Term:           d.outcomeTerm(),
 		HasHiddenLayer: d.model == "mlp",
 		IsPrivate:      d.epsilon != 0,
 		IsOnShares:     d.keys.Reveal != "",
 		IsClosed:       d.keys.Reveal == study.RevealAnswer,
+		HasBarred:      len(d.barred) > 0,
 		Obstacle:       d.sweep.obstacle,
 		Tuning:         d.tuningFlags(),
 		Options:        d.networkOptions(),
@@ -44,7 +36,7 @@ func (d *design) outcomeCall() outcome.Call {
 	if d.resolved != nil {
 		return d.resolved.Call.Call
 	}
-	return outcome.Write(d.request(d.release()))
+	return outcome.Write(d.request())
 }
 
 // whyUnfilled returns why the flags keep the call from filling gaps, or "".

@@ -20,8 +20,8 @@ import (
 	"consilium/testnet/studytext"
 )
 
-// A repeated line finds its study by the bytes of its name, call and remark, and a private line that misses it pays again. In these golden
-// files a line may therefore gain calls, but it may never lose one, or change its name.
+// A repeated line finds its study by the bytes of its name, call and remark, and a private line that misses it pays again. If these golden
+// files change, raise the computation number, after which such a line stops and asks for --again.
 
 // combinations returns every command line with one choice from each list.
 func combinations(lists ...[]string) (lines []string) {
@@ -79,12 +79,7 @@ func TestTheCallsOfOutcomeKeepTheirBytes(t *testing.T) {
 			continue
 		}
 
-		var others []string
-		for _, call := range d.resolved.OtherCalls {
-			others = append(others, legend.keyOf(call))
-		}
-		slices.Sort(others)
-		fmt.Fprintf(&out, "%s\n%s", line, fmt.Sprintln("   ", folder.generatedName, legend.keyOf(d.resolved.Call), others))
+		fmt.Fprintf(&out, "%s\n%s", line, fmt.Sprintln("   ", folder.generatedName, legend.keyOf(d.resolved.Call)))
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(legend)) {

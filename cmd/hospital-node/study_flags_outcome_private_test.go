@@ -54,7 +54,7 @@ func TestAPrivateSweepKeepsDPSGDOnlyWhereItMust(t *testing.T) {
 
 		warned := strings.Join(d.privateWarnings(), "\n")
 		keepsDPSGD := want != ""
-		if !strings.Contains(warned, want) || d.isRevised() == keepsDPSGD || hasRanges(d.resolved.Dictionary) != keepsDPSGD {
+		if !strings.Contains(warned, want) || d.isAdaptive() == keepsDPSGD || hasRanges(d.resolved.Dictionary) != keepsDPSGD {
 			t.Errorf("%s simulates %s and warns %q, want %q", flags, d.outcomeCall().Text, warned, want)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -154,8 +153,8 @@ func TestNoRefusalIsForetoldWhileAMadeUpHospitalCouldPropose(t *testing.T) {
 	}
 }
 
-func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
-	write := func(flags string, isGiven bool) (name, text string, equivalent []string) {
+func TestAGeneratedNameFollowsTheTypedLine(t *testing.T) {
+	write := func(flags string, isGiven bool) (name, text string) {
 		folder, err := newStudyFolder([]byte("[variable]\na = {range = [0, 9]}\nb = {range = [0, 9]}\nc = {range = [0, 9]}\n" +
 			"day = {range = [2020-01-01, 2021-01-01]}\ny = {levels = ['no', 'yes']}\n"))
 		require.NoError(t, err)
@@ -167,36 +166,21 @@ func TestALineKeepsItsNameAndFindsItsEarlierCall(t *testing.T) {
 
 		written, err := os.ReadFile(folder.studyFile())
 		require.NoError(t, err)
-		for _, other := range folder.equivalent {
-			equivalent = append(equivalent, string(other))
-		}
-		return folder.generatedName, string(written), equivalent
+		return folder.generatedName, string(written)
 	}
 
-	// The flags on the right give the study that release 0.10.0 has made of those on the left.
-	for flags, released := range map[string]string{
-		"--outcome y --model mlp": `--ask 'nnet(y ~ ., decay = 1, missing = "mean", hidden = 8)'`,
-		"--outcome y --rate 0.5":  `--ask 'nnet(y ~ ., decay = 1, missing = "mean", rate = 0.5, optimiser = "adam")'`,
-		"--outcome y --privacy 3": `--ask 'nnet(y ~ ., decay = 1)' --privacy 3`,
-	} {
-		oldName, oldText, _ := write(released, false)
-		name, _, equivalent := write(flags, false)
-		if name != oldName || !slices.Contains(equivalent, oldText) {
-			t.Errorf("%s is named %s and equals %q, want %s and %q", flags, name, equivalent, oldName, oldText)
-		}
-
-		narrowName, narrow, equivalent := write(flags+" --without b,a", false)
-		if again, _, _ := write(flags+" --without A --without b", false); narrowName == name || narrowName != again {
+	for _, flags := range []string{"--outcome y --model mlp", "--outcome y --rate 0.5", "--outcome y --privacy 3"} {
+		name, _ := write(flags, false)
+		narrowName, narrow := write(flags+" --without b,a", false)
+		if again, _ := write(flags+" --without A --without b", false); narrowName == name || narrowName != again {
 			t.Errorf("%s is named %s, and with --without %s or %s", flags, name, narrowName, again)
 		}
-		for _, text := range append(equivalent, narrow) {
-			if !strings.Contains(text, "~ . - a - b") && !strings.Contains(text, "~ c") {
-				t.Errorf("--without is lost in %s", text)
-			}
+		if !strings.Contains(narrow, "~ . - a - b") {
+			t.Errorf("--without is lost in %s", narrow)
 		}
 	}
 
-	if _, text, _ := write("--outcome y", true); !strings.Contains(text, "y ~ .,") {
+	if _, text := write("--outcome y", true); !strings.Contains(text, "y ~ .,") {
 		t.Errorf("a given dictionary loses its date: %s", text)
 	}
 }

@@ -34,7 +34,7 @@ func (d *design) readTables(ctx context.Context, names []string) (c *cohort.Coho
 }
 
 func (d *design) asked(names []string) cohort.Asked {
-	asked := cohort.Asked{
+	return cohort.Asked{
 		Variables: names,
 		Questions: d.calls(),
 		Levels:    d.demo.Levels,
@@ -47,7 +47,6 @@ func (d *design) asked(names []string) cohort.Asked {
 		// Stored calls of an inequality have the draft's own names.
 		KeepsNames: d.kind == outcomeKind && outcome.IsInequality(d.outcomeExpr()),
 	}
-	return d.askedAsReleased(asked)
 }
 
 // readOutcomeFromTables reads --outcome by the headers of a rehearsal's tables. Reading their cells reports what is wrong with the files.

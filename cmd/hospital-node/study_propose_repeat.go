@@ -10,7 +10,6 @@ import (
 
 	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/words"
-	"consilium/model/nnetcall"
 	"consilium/model/outcome"
 	"consilium/model/table"
 	"consilium/node/study/catalogue"
@@ -74,7 +73,7 @@ func (p *flagProposal) resend(ctx context.Context, e *catalogue.Entry) (*studycm
 	if p.folder.program != nil {
 		return p.sendWithBlobs(ctx, e.Study.Proposal.Files)
 	}
-	return p.send(ctx, e.Study.Proposal.Files)
+	return studycmd.ProposeOnce(ctx, p.app, p.Flags, e.Study.Proposal.Files)
 }
 
 // readStudies returns no studies for a home that cannot be read. The proposal gives the reason.
@@ -92,49 +91,6 @@ func storedQuestions(studies *catalogue.Catalogue) (all []string) {
 		all = words.Add(all, studytext.InOrder(e.Study.Spec.Analysis)...)
 	}
 	return all
-}
-
-// send proposes the study's files. If that returns a study with the call of an earlier release, which may be stuck or refused for a reason
-// that the current call removes, it says how to get the current one.
-func (p *flagProposal) send(ctx context.Context, files map[string][]byte, equivalent ...[]byte) (*studycmd.Report, error) {
-	r, err := studycmd.ProposeOnce(ctx, p.app, p.Flags, files, equivalent...)
-	if err != nil || *r.Proposed || p.design.resolved == nil {
-		return r, err
-	}
-
-	for _, e := range p.studies.Entries {
-		call, _ := nnetcall.Only(studytext.InOrder(e.Study.Spec.Analysis))
-		lack := p.design.describeLack(call)
-		if e.Hash != r.Hash || lack == "" {
-			continue
-		}
-		step := "add --again"
-		if !e.State.Closed() {
-			step = "end it with `hospital-node study stop`, and repeat this line with --again"
-		}
-		p.app.Progressf("That study has the call of an earlier release, %s. For the current call, %s.", lack, step)
-	}
-	return r, nil
-}
-
-// describeLack returns a relative clause on what a stored call lacks beside the one that --outcome stands for now, or "".
-func (d *design) describeLack(stored nnetcall.Call) string {
-	const cost = ", and a new study would spend the budget again"
-	switch {
-	case d.isAdaptive() && !stored.IsTrue("adaptive"):
-		return "which trains by DP-SGD" + cost
-	case d.isRevised() && !stored.Has("revision") && d.model != "mlp": // a hidden layer is trained alike in revisions 1 and 2
-		return d.unrevisedFlaw() + cost
-	case d.lacksHeapBound(stored):
-		return heapFlaw + cost
-	case d.outcomeCall().IsTolerant() && !stored.IsTrue("tolerant"):
-		return "in which a value outside the dictionary costs its row"
-	}
-
-	if flaw := outcome.DescribeLevelFlaws(stored, d.outcomeCall().Text); flaw != "" {
-		return "in which " + flaw + ". Training again can reveal the patients who are then read differently"
-	}
-	return ""
 }
 
 // extends reports whether a dictionary defines all that an earlier one does, and in the same way.
@@ -173,6 +129,10 @@ func (f *studyFolder) wasProposedAs(e *catalogue.Entry, needed catalogue.Likenes
 		return false
 	}
 
-	wasWritten := func(text []byte) bool { return e.WasWrittenAs(text) }
-	return wasWritten(written) || slices.ContainsFunc(f.equivalent, wasWritten)
+	return slices.ContainsFunc(append([][]byte{written}, f.equivalent...), func(text []byte) bool {
+		if e.Study.Spec.IsFromEarlierRelease() && draftFolder.MatchString(e.Name) { // which may have generated another name
+			text = bytes.Replace(text, []byte(f.generatedName), []byte(e.Name), 1)
+		}
+		return e.HasStudyFile(text)
+	})
 }

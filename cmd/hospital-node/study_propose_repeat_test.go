@@ -85,14 +85,9 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	draft := f.read(file)
 	f.write(file, strings.Replace(draft, "adaptive = TRUE, revision = 3", "decay = 1", 1))
 	f.expect(f.run(exitInput, "study propose --home bern "+line), "delete that folder, and repeat")
-	f.write(file, strings.Replace(draft, ", revision = 3", "", 1))
-	f.expect(f.run(exitInput, "study propose --home bern "+line), "That draft has the call of release 0.12.0")
-
-	// The study gets the call of release 0.13.0, which the line must still find.
-	f.write(file, strings.Replace(draft, "revision = 3", "revision = 2", 1))
-	f.expect(f.run(exitInput, "study propose --home bern "+line), "That draft has the call of release 0.13.0")
+	f.write(file, draft)
 	f.followAdvice(printed)
-	f.expect(f.run(exitOK, "study propose --home bern "+line), "Nothing was proposed", "an earlier release, which can flatten the effect")
+	f.expect(f.run(exitOK, "study propose --home bern "+line), "Nothing was proposed")
 
 	hash := f.propose(line)
 	f.expect(f.until("study show --home chur "+hash, "(?s).*"), "there is no model below about", "does not hide which items")

@@ -39,6 +39,8 @@ func dirFlag(cmd *cobra.Command, dir *string) {
 type upFlags struct {
 	standing.Playground
 	design design
+
+	isUpgraded bool // an earlier release has proposed the study of these flags
 }
 
 // startsAtOnce reports whether all hospitals approve the study, which otherwise waits for the user.
@@ -214,6 +216,7 @@ func startTestnet(ctx context.Context, federation *standing.Federation, f *upFla
 		if !r.earlier[stored].State.Closed() {
 			r.Study = name
 		}
+	case f.isUpgraded: // its study has ended
 	case study != "":
 		// All hospitals but the last two approve it, which leaves those to the user.
 		if r.Study, err = federation.ProposeHalf(ctx, study); err != nil {

@@ -7,44 +7,23 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/formula"
-	"consilium/model/holdout"
 	"consilium/model/na"
 	"consilium/model/nnetcall"
 )
 
-// This file chooses the method of --outcome, and writes its call of nnet. A repeated command finds its study by the bytes of that call,
-// so what a release has written never changes.
-
-// Release is the oldest release that has to read a call. A greater value is an older release.
-type Release int
-
-const (
-	Current     Release = iota
-	Release0140         // it reads the current calls, and only drafts differently
-	Release0130
-	Release0120
-	Release0110
-	Release0100
-)
-
-// Releases lists the releases whose calls may differ, the oldest first.
-var Releases = []Release{Release0100, Release0110, Release0120, Release0130, Current}
-
-// IsAtLeast0130 reports whether the release is 0.13.0, which added the lists of levels and the option revision, or a later one.
-func (r Release) IsAtLeast0130() bool { return r <= Release0130 }
+// This file chooses the method of --outcome, and writes its call of nnet.
 
 // Method is the way in which a call trains its model.
 type Method int
 
 const (
 	Adam         Method = iota
-	LBFGS               // optimiser = "lbfgs"
 	CarriedLBFGS        // optimiser = "carried-lbfgs"
 	DPSGD               // noisy gradients of sampled patients
 	Adaptive            // adaptive = TRUE
 )
 
-// Rows says which patients a call may use at most. The dictionary and the members' releases can rule out the more generous choices.
+// Rows says which patients a call may use at most. The dictionary can rule out the more generous choices.
 type Rows int
 
 const (
@@ -55,8 +34,7 @@ const (
 
 // Request has all that decides a call.
 type Request struct {
-	Release Release
-	Rows    Rows
+	Rows Rows
 
 	Term    string   // the left side of the formula
 	Inputs  []string // nil while no dictionary has said what the dot stands for
@@ -69,6 +47,7 @@ type Request struct {
 	IsPrivate      bool
 	IsOnShares     bool   // by --reveal
 	IsClosed       bool   // on shares, only the answer is revealed
+	HasBarred      bool   // an earlier first sum lacked a member, for whom only revision 1 of adaptive = TRUE does not wait
 	Obstacle       string // why a sweep cannot simulate adaptive = TRUE, or ""
 
 	Tuning  []string          // the flags that tune the training, such as --rounds
@@ -82,7 +61,7 @@ type Call struct {
 	Remark string
 
 	Method Method
-	Why    string // for DPSGD, what in the command has ruled out Adaptive; "" if only the release has
+	Why    string // for DPSGD, what in the command has ruled out Adaptive
 	Rows   Rows
 }
 
@@ -92,25 +71,15 @@ func (c Call) IsTolerant() bool { return c.Rows == AllRows && c.Method != Adapti
 // Write returns the call for a request.
 func Write(r Request) Call {
 	why := r.whyNotAdaptive()
-	isExact := !r.IsPrivate && !r.IsOnShares
-	if !isExact {
-		r.Rows = CompleteRows
-	}
-
-	var c Call
 	switch {
-	case r.Release == Release0100:
-		c = r.callOf0100()
-	case r.Release == Release0110:
-		c = r.callOf0110()
-	case isExact:
+	case !r.IsPrivate && !r.IsOnShares:
 		return r.exactCall()
 	case r.IsPrivate && why == "":
 		return r.adaptiveCall()
-	default: // the later options need exact sums
-		c = r.callOf0110()
 	}
 
+	r.Rows = CompleteRows // the other options need exact sums
+	c := Call{Text: r.text(r.firstOptions(1)), Rows: r.Rows}
 	if r.IsPrivate {
 		c.Method = DPSGD
 		c.Why = why
@@ -134,11 +103,8 @@ func (r Request) whyNotAdaptive() string {
 func (r Request) adaptiveCall() Call {
 	r.Rows = AllRows
 	options := []nnetcall.Option{enabled("adaptive")}
-	switch r.Release {
-	case Current:
+	if !r.HasBarred {
 		options = append(options, nnetcall.Option{Name: "revision", Value: "3"})
-	case Release0130:
-		options = append(options, nnetcall.Option{Name: "revision", Value: "2"})
 	}
 	return Call{Text: r.text(append(options, r.hiddenLayer()...)), Remark: r.remark(), Method: Adaptive}
 }
@@ -149,14 +115,14 @@ const inputsPerDecay = 4
 // exactCall returns the call for exact sums. Weight decay and the incomplete patients make it about as good as scikit-learn's linear
 // models on tables as they come (docs/outcome.md).
 func (r Request) exactCall() Call {
-	options := r.firstOptions(max(1, float64(len(r.Inputs))/inputsPerDecay), na.Typical)
+	options := r.firstOptions(max(1, float64(len(r.Inputs))/inputsPerDecay))
 	if r.Rows != CompleteRows {
 		options = append(options, enabled("simplify"))
 	}
 	if r.Rows == AllRows {
 		options = append(options, enabled("tolerant"))
 	}
-	options = append(options, holdout.Option)
+	options = append(options, nnetcall.SplitRows)
 
 	// Under Adam, the call asks for what carried L-BFGS implies: weights that retrace no study of an earlier call, and the best model that
 	// all hospitals have tested.
@@ -168,16 +134,16 @@ func (r Request) exactCall() Call {
 		options = append(options, enabled("redraw"), enabled("fullest"))
 	}
 
-	if r.Release.IsAtLeast0130() && r.Rows != CompleteRows {
+	if r.Rows != CompleteRows {
 		options = append(options, r.Lists.Options()...)
 	}
 	return Call{Text: r.text(options), Remark: r.remark(), Method: method, Rows: r.Rows}
 }
 
-// suitsLBFGS reports whether the call gets that optimiser. It needs exact gradients, and a decay that bounds the weights. With a hidden
-// layer it predicts survival worse than Adam does.
+// suitsLBFGS reports whether an exact call gets that optimiser. It needs a decay that bounds the weights. With a hidden layer it
+// predicts survival worse than Adam does.
 func (r Request) suitsLBFGS() bool {
-	return !r.IsPrivate && !r.IsOnShares && !r.sets("rate", "rounds", "decay") && !(r.HasHiddenLayer && r.isSurvival())
+	return !r.sets("rate", "rounds", "decay") && !(r.HasHiddenLayer && r.isSurvival())
 }
 
 func (r Request) isSurvival() bool { return strings.HasPrefix(r.Term, "Surv(") }
@@ -187,11 +153,11 @@ func (r Request) sets(names ...string) bool {
 	return slices.ContainsFunc(r.Options, func(o nnetcall.Option) bool { return slices.Contains(names, o.Name) })
 }
 
-// firstOptions returns the options with which the calls of all releases begin.
-func (r Request) firstOptions(decay float64, imputation string) []nnetcall.Option {
+// firstOptions returns the options with which every call begins, unless it is adaptive.
+func (r Request) firstOptions(decay float64) []nnetcall.Option {
 	options := []nnetcall.Option{{Name: "decay", Value: strconv.FormatFloat(decay, 'f', -1, 64)}}
 	if r.Rows != CompleteRows {
-		options = append(options, quoted("missing", imputation))
+		options = append(options, quoted("missing", na.Typical))
 	}
 	return append(options, r.hiddenLayer()...)
 }

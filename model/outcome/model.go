@@ -23,12 +23,11 @@ type Data struct {
 
 // Spec is what the command line and the members decide about a model.
 type Spec struct {
-	Request     Request  // for the latest release whose call all members can run
+	Request     Request
 	Typed       string   // --outcome, for errors
 	Without     []string // --without
 	Stored      []string // the questions of the home's studies
-	IsNamed     bool     // a person has named the study
-	WhyUnfilled string   // why the flags or the members keep the call from filling gaps, or ""
+	WhyUnfilled string   // why the flags keep the call from filling gaps, or ""
 }
 
 // Model is --outcome, resolved against a dictionary and the tables at hand.
@@ -47,11 +46,8 @@ type Model struct {
 
 	Call WrittenCall
 
-	// FirstCall is what release 0.10.0 made of the command. A generated name hashes that call for ever, so that a repeated command finds
-	// its draft and its study. OtherCalls has every other call that the command has stood for, or can stand for among other members.
-	FirstCall  string
+	// OtherCalls has the other calls for which the command may have stood, with an earlier table or before a member was barred.
 	OtherCalls []WrittenCall
-	LatestCall string // what the command stands for once all members have upgraded
 }
 
 // Resolve chooses a model's inputs, and writes its calls. Its errors are mistakes in the flags.
@@ -81,11 +77,13 @@ func Resolve(data Data, spec Spec) (*Model, error) {
 	return m, nil
 }
 
-// request returns what the flags and the members decide about a release's call.
-func (m *Model) request(release Release) Request {
+// TypedCall returns the call as far as the command line decides it, whatever the tables and the earlier sums are. A generated name hashes
+// it, so that a repeated command finds its draft and its study.
+func (m *Model) TypedCall() string {
 	r := m.spec.Request
-	r.Release = release
-	return r
+	r.Without = m.without
+	r.HasBarred = false
+	return Write(r).Text
 }
 
 // Ask reads a call as the study would. Its error has no position, because nobody has typed the call.

@@ -16,23 +16,11 @@ type WrittenCall struct {
 	WhyStrict   string // why a current call that fills gaps is not tolerant, or ""
 }
 
-// writeCalls chooses the call that all members can read, and lists the others.
+// writeCalls chooses the call, and lists the others.
 func (m *Model) writeCalls() {
-	all := []WrittenCall{m.write(nil, nil, Release0100)}
-	m.FirstCall = all[0].Text
-	for _, release := range Releases {
-		call, determined := m.writeScreened(release)
-		if release == m.spec.Request.Release {
-			m.Call = call
-			m.Determined = determined
-		}
-		all = append(all, call)
-	}
-	m.LatestCall = all[len(all)-1].Text
-
-	for _, other := range append(all, m.storedCalls()...) {
-		isSame := func(c WrittenCall) bool { return c.Text == other.Text && c.Remark == other.Remark }
-		if !isSame(m.Call) && !slices.ContainsFunc(m.OtherCalls, isSame) {
+	m.Call, m.Determined = m.writeScreened()
+	for _, other := range m.storedCalls() {
+		if other.Call != m.Call.Call && !slices.Contains(m.OtherCalls, other) {
 			m.OtherCalls = append(m.OtherCalls, other)
 		}
 	}
@@ -43,13 +31,8 @@ func (m *Model) writeCalls() {
 }
 
 // storedCalls returns those calls of the home's studies that this command may have written for an earlier table, in which it found other
-// columns to leave out or levels to merge.
+// columns to leave out or levels to merge, or while other members were barred.
 func (m *Model) storedCalls() (calls []WrittenCall) {
-	releases := []Release{Current, Release0130, Release0120}
-	if !m.spec.IsNamed { // an older call has no remark, so only a generated name shows what was typed
-		releases = append(releases, Release0110)
-	}
-
 	for _, stored := range m.spec.Stored {
 		call, isNetwork := nnetcall.Read(stored)
 		if !isNetwork || !strings.EqualFold(call.Outcome.String(), m.Outcome.String()) {
@@ -60,18 +43,18 @@ func (m *Model) storedCalls() (calls []WrittenCall) {
 		if rest.Text != "." {
 			left = Except(m.dot, rest.Names())
 		}
-		for _, release := range releases {
-			if written := m.write(left, call.Lists(), release); written.Text == stored {
-				calls = append(calls, written)
-			}
+		earlier := *m
+		earlier.spec.Request.HasBarred = !call.Has("revision")
+		if written := earlier.write(left, call.Lists()); written.Text == stored {
+			calls = append(calls, written)
 		}
 	}
 	return calls
 }
 
-// write returns a release's call without the columns of --without and some further ones, whose values then cost no row.
-func (m *Model) write(further []string, lists nnetcall.Lists, release Release) WrittenCall {
-	r := m.request(release)
+// write returns the call without the columns of --without and some further ones, whose values then cost no row.
+func (m *Model) write(further []string, lists nnetcall.Lists) WrittenCall {
+	r := m.spec.Request
 	r.Lists = lists
 	r.Without = m.without
 	r.LeftOut = Except(Except(m.dot, Except(m.dot, further)), m.without) // in the order of the dictionary
@@ -101,18 +84,11 @@ func (m *Model) write(further []string, lists nnetcall.Lists, release Release) W
 	return c
 }
 
-// writeScreened returns a release's call for the tables at hand, and the inputs that it leaves out because others determine them. A
+// writeScreened returns the call for the tables at hand, and the inputs that it leaves out because others determine them. A
 // replaced total would contradict its parts, so a tolerant call does without it, whoever has written the dictionary.
-func (m *Model) writeScreened(release Release) (_ WrittenCall, determined []string) {
+func (m *Model) writeScreened() (_ WrittenCall, determined []string) {
 	unsuited := columnsOf(m.unsuited)
-	plain := m.write(unsuited, nil, release)
-	if !release.IsAtLeast0130() {
-		if !plain.IsTolerant() {
-			return plain, nil
-		}
-		determined = screening.DeterminedIn0120(m.Inputs(), m.Tables)
-		return m.write(slices.Concat(unsuited, determined), nil, release), determined
-	}
+	plain := m.write(unsuited, nil)
 
 	var found screening.Relations
 	if plain.IsTolerant() {
@@ -128,9 +104,12 @@ func (m *Model) writeScreened(release Release) (_ WrittenCall, determined []stri
 		{nnetcall.Merged: found.Levels, nnetcall.MergedBy: found.By, nnetcall.Ordered: orders},
 		{nnetcall.Merged: found.Levels, nnetcall.MergedBy: found.By},
 	} {
-		if call := m.write(slices.Concat(unsuited, found.Inputs), lists, release); call.Rows == plain.Rows {
+		if call := m.write(slices.Concat(unsuited, found.Inputs), lists); call.Rows == plain.Rows {
 			return call, found.Inputs
 		}
 	}
-	return m.writeScreened(Release0120)
+
+	// Without lists, an input with a level that others determine has to go as a whole.
+	determined = slices.DeleteFunc(m.Inputs(), func(name string) bool { return !slices.Contains(found.Inputs, name) && found.Levels[name] == nil })
+	return m.write(slices.Concat(unsuited, determined), nil), determined
 }

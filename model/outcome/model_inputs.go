@@ -62,10 +62,10 @@ func (m *Model) findVariable(name string) *table.Variable {
 // chooseInputs expands the dot, and finds the inputs that are left out by default.
 func (m *Model) chooseInputs() error {
 	// The plainest call has the same dot as any other.
-	r := m.request(Release0110)
+	r := m.spec.Request
 	r.Rows = CompleteRows
 	r.Without = m.without
-	q, err := m.Ask(Write(r).Text)
+	q, err := m.Ask(r.text(r.firstOptions(1)))
 	if err != nil {
 		return cmp.Or(m.checkWidth(), err)
 	}

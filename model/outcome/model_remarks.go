@@ -39,28 +39,6 @@ func (m *Model) DescribeEvent() string {
 	return fmt.Sprintf("The event is %s = %s; --outcome %s takes the other.", v.Name, v.Levels[1], words.Shell(other))
 }
 
-// DescribeLevelFlaws returns a clause on what an earlier call gets wrong without the lists of the current one, or "".
-func DescribeLevelFlaws(earlier nnetcall.Call, currentText string) string {
-	current, _ := nnetcall.Read(currentText)
-
-	var flaws []string
-	if current.Has(nnetcall.Ordered) && !earlier.Has(nnetcall.Ordered) {
-		flaws = append(flaws, "a rare stage or band counts as the first level")
-	}
-
-	before, _ := earlier.Subtracted()
-	now, _ := current.Subtracted()
-	for _, input := range slices.Sorted(maps.Keys(earlier.Lists()[nnetcall.Merged])) {
-		if lists := current.Lists(); lists[nnetcall.Ordered][input] != nil && lists[nnetcall.Merged][input] == nil {
-			flaws = append(flaws, "only other inputs tell some levels of "+input+" apart")
-		}
-	}
-	if lost := Except(before, now); len(lost) > 0 && len(current.Lists()[nnetcall.Merged]) > len(earlier.Lists()[nnetcall.Merged]) {
-		flaws = append(flaws, "the model does without "+words.And(lost))
-	}
-	return strings.Join(flaws, ", and ")
-}
-
 // DescribeMergedStages returns a remark on each ordered input of a call whose stages only other inputs tell apart.
 func DescribeMergedStages(text string) (remarks []string) {
 	call, _ := nnetcall.Read(text)

@@ -28,18 +28,12 @@ type Options struct {
 	LeavesMargin bool
 	// WithoutRanges tells a draft to keep only names, kinds and common levels, for a network with adaptive = TRUE.
 	WithoutRanges bool
-	// AsRelease0110 tells a draft to miss the codes and the people's names that releases up to 0.11.0 missed, so that their saved runs
-	// and testnets get the same dictionary again.
-	AsRelease0110 bool
 	// AsRelease0120 pairs columns and drafts tiny numbers as releases up to 0.12.0 did, and asks for no decision on limits and codings. It
 	// is for their saved runs and testnets, and for the studies that they began.
 	AsRelease0120 bool
 	// AsRelease0130 reads and drafts a table as releases up to 0.13.0 did, and asks for no decision that was added since. It is for their
 	// saved runs and testnets, and for the studies that they began.
 	AsRelease0130 bool
-	// AsRelease0140 tells a draft to leave a flag with a rare 9 a quantity, as release 0.14.0 did in its saved runs and testnets. It is the
-	// last of these options: the reader's guesses are frozen, and a new fault gets a message or a mark.
-	AsRelease0140 bool
 	// Refuses tells a draft which columns must leave no trace in it. It may be nil.
 	Refuses func(header string) bool
 	// KeepsSpelling tells a draft to name variables exactly as their columns, where formulas allow that.

@@ -45,17 +45,14 @@ func TestDetermined(t *testing.T) {
 
 	inputs := []string{"eye", "motor", "total", "similar", "constant", "seldom", "ever", "smoking"}
 	for name, c := range map[string]struct {
-		tables       []*table.Table
-		want, in0120 []string
+		tables []*table.Table
+		want   []string
 	}{
-		"complete":     {[]*table.Table{tableOf(200, func(int, map[string]float64) {})}, []string{"total"}, []string{"total", "ever"}},
-		"with gaps":    {[]*table.Table{tableOf(100, withGaps), tableOf(100, withGaps)}, []string{"total"}, []string{"total", "ever"}},
-		"too few rows": {[]*table.Table{tableOf(12, withGaps)}, nil, nil},
-		"no table":     {nil, nil, nil},
+		"complete":     {[]*table.Table{tableOf(200, func(int, map[string]float64) {})}, []string{"total"}},
+		"with gaps":    {[]*table.Table{tableOf(100, withGaps), tableOf(100, withGaps)}, []string{"total"}},
+		"too few rows": {[]*table.Table{tableOf(12, withGaps)}, nil},
+		"no table":     {nil, nil},
 	} {
-		if got := DeterminedIn0120(inputs, c.tables); !slices.Equal(got, c.in0120) {
-			t.Errorf("%s: got %q for release 0.12.0, want %q", name, got, c.in0120)
-		}
 		if got := Determined(inputs, c.tables).Inputs; !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}

@@ -80,12 +80,6 @@ func TestCodesAreNoQuantities(t *testing.T) {
 		if got := typeOf(draftColumn(t, networkOptions, c.header, c.cell)); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.header, got, c.want)
 		}
-
-		earlier := networkOptions
-		earlier.AsRelease0110 = true
-		if got := typeOf(draftColumn(t, earlier, c.header, c.cell)); got != "number" {
-			t.Errorf("%s in a saved run: got %s, want a number", c.header, got)
-		}
 	}
 
 	named := networkOptions
@@ -119,10 +113,8 @@ func TestPeoplesNamesAreNoLevels(t *testing.T) {
 			t.Errorf("%s: got %s, want a category", header, got)
 		}
 	}
-	for _, options := range []reading.Options{{Named: []string{"xyz_name"}}, {AsRelease0110: true}} {
-		if got := typeOf(draftColumn(t, options, "xyz_name", names)); got != "category" {
-			t.Errorf("with %+v: got %s, want a category", options, got)
-		}
+	if got := typeOf(draftColumn(t, reading.Options{Named: []string{"xyz_name"}}, "xyz_name", names)); got != "category" {
+		t.Errorf("a column that the question names: got %s, want a category", got)
 	}
 }
 
@@ -156,13 +148,9 @@ func TestRangesLeaveAMargin(t *testing.T) {
 func TestFewCodesBecomeLevelsForATolerantNetwork(t *testing.T) {
 	listing := networkOptions
 	listing.ListsCodes = true
-	private, released, named := listing, listing, listing
+	private, named := listing, listing
 	private.WithoutRanges = true
-	released.AsRelease0130 = true
 	named.Named = []string{"y", "x"}
-	of0140, privateOf0140 := listing, private
-	of0140.AsRelease0140 = true
-	privateOf0140.AsRelease0140 = true
 
 	withFirst := func(rows int, text, others string) func(int) string {
 		return func(row int) string {
@@ -191,8 +179,6 @@ func TestFewCodesBecomeLevelsForATolerantNetwork(t *testing.T) {
 
 		{listing, withFirst(4, "9", "0|1|2"), ""},
 		{private, withFirst(19, "9", "0|1|2"), ""},
-		{of0140, withFirst(4, "9", "0|1"), ""},
-		{privateOf0140, withFirst(19, "9", "0|1"), ""},
 		{listing, withFirst(4, "1", "0|<20|>=20"), ""},
 		{private, withFirst(19, "0", "<20|>=20"), ""},
 		{listing, inTurn("0|1|2|3"), ""},
@@ -201,8 +187,6 @@ func TestFewCodesBecomeLevelsForATolerantNetwork(t *testing.T) {
 		{listing, inTurn("1|2|3|4|5|6|9"), ""},
 		{listing, inTurn("<1|2|3|>4"), ""},
 		{networkOptions, inTurn("0|1|9"), ""},
-		{released, inTurn("0|1|9"), ""},
-		{released, inTurn("0|<20|>=20"), ""},
 		{named, inTurn("0|1|9"), ""},
 	} {
 		if v := draftColumn(t, c.options, "x", c.cell); v == nil || strings.Join(v.Levels, "|") != c.want {

@@ -31,14 +31,11 @@ type draftedColumn struct {
 func (d *drafter) findCandidates() error {
 	d.byName = map[string]*candidate{}
 	for i := range d.sheets {
-		switch columns, err := d.usableColumns(i); {
-		case err != nil:
+		columns, err := d.usableColumns(i)
+		if err != nil {
 			return fmt.Errorf("%s: %w", d.mappings[i].Source(), err)
-		case d.options.AsRelease0120:
-			d.joinAs0120(i, columns)
-		default:
-			d.join(i, columns)
 		}
+		d.join(i, columns)
 	}
 	return nil
 }

@@ -63,7 +63,7 @@ func (p *profile) holdsNames(levels []string) bool {
 	separated := strings.Join(header, "_")
 
 	switch {
-	case isFlag || p.classes || p.asRelease0110:
+	case isFlag || p.classes:
 		return false
 	case personsName.MatchString(plain), areMostly(titledName):
 		return true

@@ -160,7 +160,7 @@ func (d *drafter) magnitudeOf(values []float64) float64 {
 		}
 	}
 
-	if largest == 0 || largest > 1e-3 || d.options.AsRelease0120 {
+	if largest == 0 || largest > 1e-3 {
 		return 1
 	}
 	return math.Pow10(int(math.Ceil(math.Log10(largest))))

@@ -85,14 +85,3 @@ func (s *sheet) columnsWhere(is func(header string) bool) (columns []int) {
 	}
 	return columns
 }
-
-// joinAs0120 is [drafter.join] by position: the second header that gives a name is that name's second twin.
-func (d *drafter) joinAs0120(table int, columns []draftedColumn) {
-	for _, column := range columns {
-		name := freeName(column.sought.Name, func(name string) bool { return d.byName[name] != nil && d.byName[name].in[table] != nil })
-		if d.byName[name] == nil {
-			d.addCandidate(name, column)
-		}
-		d.byName[name].in[table] = column.profile
-	}
-}

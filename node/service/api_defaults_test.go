@@ -86,7 +86,6 @@ func TestNoHospitalKeepsCarriedGradients(t *testing.T) {
 	})
 }
 
-// The search for a proposal of an earlier release walks through the defaults a second time, without the quorum for colluders.
 func TestAProposalWithColludersGetsAllItsDefaults(t *testing.T) {
 	t.Parallel()
 

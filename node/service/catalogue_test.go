@@ -173,15 +173,11 @@ func TestARepeatedRequestFindsItsStudyUnderAnEarlierRoster(t *testing.T) {
 		})
 		defer f.alter(0, func(s *Service) { s.history = nil }) // the notices must be closed only once
 
-		upgraded := requestOf("nnet(sex ~ age, hidden = 2, rounds = 3)", "")
-		upgraded.Equivalent = [][]byte{released.Files[proposal.StudyFile]}
-		for _, w := range []Wanted{released, upgraded} {
-			for range 2 {
-				if shown := f.send(w); !shown.Known || shown.Hash != hash {
-					t.Errorf("%s gives the study %s, want %s", w.Files, shown.Hash, hash)
-				}
-				delete(w.Files, "d.toml")
+		for range 2 {
+			if shown := f.send(released); !shown.Known || shown.Hash != hash {
+				t.Errorf("%s gives the study %s, want %s", released.Files, shown.Hash, hash)
 			}
+			delete(released.Files, "d.toml")
 		}
 	})
 }

@@ -62,10 +62,10 @@ func TestARequestIsAnsweredByItsOwnStudyAlone(t *testing.T) {
 		stored := f.read(0, f.send(w).Hash).Provenance.Entry
 
 		for dictionary, want := range map[string]bool{askedDictionary: true, askedDictionary + "# corrected\n": false} {
-			r := repetition{Wanted: &Wanted{Ask: true, Files: map[string][]byte{"d.toml": []byte(dictionary)}, Equivalent: [][]byte{text}}}
+			r := repetition{Wanted: &Wanted{Ask: true, Files: map[string][]byte{"d.toml": []byte(dictionary), proposal.StudyFile: text}}}
 			r.keys.Dictionary = "d.toml"
 			if got := r.matches(stored); got != want {
-				t.Errorf("with the stored dictionary: %t, an equivalent call matches: %t", want, got)
+				t.Errorf("with the stored dictionary: %t, the request matches: %t", want, got)
 			}
 		}
 	})

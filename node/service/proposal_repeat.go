@@ -1,7 +1,6 @@
 package service
 
 import (
-	"bytes"
 	"context"
 	"crypto/ed25519"
 	"fmt"
@@ -18,7 +17,7 @@ import (
 )
 
 // findOrPrepare returns the latest stored study that answers a request. If there is none it returns nil, after adding this hospital's
-// dictionary to files that lack theirs under Wanted.Ask.
+// dictionary to files that lack theirs under Wanted.Ask. It refuses a request that may repeat a study of an earlier release.
 func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) {
 	r := &repetition{Wanted: w}
 	_, _ = toml.Decode(string(w.Files[proposal.StudyFile]), &r.keys) // propose reports syntax errors
@@ -51,7 +50,15 @@ func (s *Service) findOrPrepare(ctx context.Context, w *Wanted) (*Shown, error) 
 		}
 		w.Files[r.keys.Dictionary] = dictionary
 	}
-	return nil, nil
+	if w.Again {
+		return nil, nil
+	}
+	return nil, s.call(ctx, func() error {
+		if err := s.catalogue().CheckUpgrade(w.Files); err != nil {
+			return invalid(err)
+		}
+		return nil
+	})
 }
 
 // showStored returns a stored study in answer to a request, with what has changed since.
@@ -98,10 +105,6 @@ func (r *repetition) lacksDictionary() bool {
 // matches reports whether a study was proposed from the request's files, apart from the defaults that a node adds.
 func (r *repetition) matches(e *catalogue.Entry) bool {
 	stored := e.Study.Proposal.Files
-	isProposalOf := func(written []byte) bool { return e.WasWrittenAs(written) }
-	if r.Ask && slices.ContainsFunc(r.Equivalent, isProposalOf) {
-		return r.lacksDictionary() || bytes.Equal(stored[r.keys.Dictionary], r.Files[r.keys.Dictionary])
-	}
 
 	// The study file is compared last, because the node has added defaults to it.
 	written := maps.Clone(r.Files)
@@ -109,5 +112,5 @@ func (r *repetition) matches(e *catalogue.Entry) bool {
 	if r.keys.Name != "" && r.keys.Name != e.Name || !r.lacksDictionary() && !catalogue.HasFiles(e.Study, written) {
 		return false
 	}
-	return isProposalOf(r.Files[proposal.StudyFile])
+	return e.HasStudyFile(r.Files[proposal.StudyFile])
 }

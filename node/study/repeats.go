@@ -21,7 +21,7 @@ func (s *Study) Repeats(earlier *Study) (same []string) {
 
 	for _, q := range s.Questions() {
 		if slices.ContainsFunc(earlier.Questions(), func(other *analysis.Question) bool {
-			return canonicalQuestion(other) == canonicalQuestion(q) && slices.Equal(s.definitionsOf(q), earlier.definitionsOf(other))
+			return CanonicalQuestion(other.Text) == CanonicalQuestion(q.Text) && slices.Equal(s.definitionsOf(q), earlier.definitionsOf(other))
 		}) {
 			same = append(same, q.Text)
 		}
@@ -48,17 +48,18 @@ func (s *Study) definitionsOf(q *analysis.Question) (lines []string) {
 	return lines
 }
 
-// canonicalQuestion returns a text that all spellings of a question share. It omits the option revision, which the same command
-// raises from release to release.
-func canonicalQuestion(q *analysis.Question) string {
-	call, err := analysis.Parse(q.Text)
+// CanonicalQuestion returns a text that all spellings of a question share. It omits the options of nnet that the same command or file has
+// got from one release and not from another.
+func CanonicalQuestion(text string) string {
+	call, err := analysis.Parse(text)
 	if err != nil { // it needs its dictionary
-		return q.Text
+		return text
 	}
 
 	call = withPlainNumbers(call)
 	call.Args = slices.DeleteFunc(call.Args, func(argument formula.Expr) bool {
-		return argument.Kind == formula.Operator && argument.Text == "=" && argument.Args[0].Text == "revision"
+		return argument.Kind == formula.Operator && argument.Text == "=" && call.Text == "nnet" &&
+			slices.Contains([]string{"revision", "split", "redraw", "fullest"}, argument.Args[0].Text)
 	})
 	return call.String()
 }

@@ -15,11 +15,7 @@ const (
 	rawOutcome          = "raw_outcome"
 )
 
-var knownCorrections = append(slices.Clone(correctionsOf0140), "training_step", "run_config")
-
-var correctionsOf0140 = append(slices.Clone(correctionsOf080), rawOutcome)
-
-var correctionsOf080 = []string{
+var knownCorrections = []string{
 	standardisedOutcome,
 	"probabilities_in_training",
 	"probabilities_in_evaluation",
@@ -29,18 +25,16 @@ var correctionsOf080 = []string{
 	"float_numbers",
 	"frozen_entries",
 	"scripted_parameters",
+	rawOutcome,
+	"training_step",
+	"run_config",
 }
 
 // offeredCorrections returns the corrections that a program may apply: any while it is packed, and afterwards the recorded ones.
 func (b *Bundle) offeredCorrections(s Start) []string {
 	isFromFile := b.Untrained != "" && !b.isInspected
-	switch {
-	case !s.Inspect || isFromFile || s.AsRelease070:
+	if !s.Inspect || isFromFile {
 		return b.options.Corrections
-	case s.AsRelease080:
-		return correctionsOf080
-	case s.AsRelease0140:
-		return correctionsOf0140
 	}
 	return knownCorrections
 }

@@ -45,19 +45,17 @@ func TestNoLossOutweighsAHundredthOfAUC(t *testing.T) {
 func TestOnlyANewPackThatChoosesByAnAUCBreaksTies(t *testing.T) {
 	for name, c := range map[string]struct {
 		bundle Bundle
-		start  Start
 		best   string
 		want   bool
 	}{
 		"a new pack":         {best: "auc", want: true},
 		"another metric":     {best: "loss"},
 		"no metric":          {},
-		"a saved run":        {best: "auc", start: Start{AsRelease0160: true}},
 		"a pack of 0.16.0":   {best: "auc", bundle: Bundle{Untrained: "00", Loop: &loop.Loop{}}},
 		"a pack that has it": {best: "auc", bundle: Bundle{Untrained: "00", Loop: &loop.Loop{BreaksTies: true}}, want: true},
 	} {
 		c.bundle.Metrics, c.bundle.Scores = []string{"loss", "auc"}, true
-		c.bundle.takeLoop(&loop.Loop{Best: c.best}, c.start)
+		c.bundle.takeLoop(&loop.Loop{Best: c.best})
 		if got := strings.Contains(string(c.bundle.Encode()), "breaks_ties"); got != c.want {
 			t.Errorf("%s: the pack has the key: %v, want %v", name, got, c.want)
 		}

@@ -23,16 +23,16 @@ import (
 // sectionNorms has those averages, as float32. They begin at zero.
 const sectionNorms = "joint norms"
 
-// takeJointNorms records the layers that a program has offered, in place of its warning about them. A saved run gets none, and neither
-// does a program that was packed without them. Likewise, only a new pack gets today's control.
-func (b *Bundle) takeJointNorms(offered *batchnorm.Layers, s Start) {
+// takeJointNorms records the layers that a program has offered, in place of its warning about them. A program that was packed without
+// them gets none. Likewise, only a new pack gets today's control.
+func (b *Bundle) takeJointNorms(offered *batchnorm.Layers) {
 	wasPackedWithout := b.Untrained != "" && b.JointNorms == nil
-	if offered == nil || wasPackedWithout || s.AsRelease0150 || s.AsRelease0140 || s.packsAsEarlier() {
+	if offered == nil || wasPackedWithout {
 		b.JointNorms = nil
 		return
 	}
 
-	if offered.Control = b.normControl(); b.Untrained == "" && !s.packsAs0160() {
+	if offered.Control = b.normControl(); b.Untrained == "" {
 		offered.Control = batchnorm.Control
 	}
 	b.JointNorms = offered

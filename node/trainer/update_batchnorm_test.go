@@ -91,16 +91,14 @@ func TestAStudyWarnsWhereBatchNormCannotBeJoint(t *testing.T) {
 func TestOnlyANewPackGetsJointNorms(t *testing.T) {
 	for name, c := range map[string]struct {
 		bundle  Bundle
-		start   Start
 		isJoint bool
 	}{
 		"a new pack":         {isJoint: true},
-		"a saved run":        {start: Start{AsRelease0150: true}},
 		"a pack of 0.15.0":   {bundle: Bundle{Untrained: "00"}},
 		"a pack that has it": {bundle: Bundle{Untrained: "00", JointNorms: &batchnorm.Layers{}}, isJoint: true},
 	} {
 		c.bundle.Faults = []string{localWarning}
-		c.bundle.takeJointNorms(withNorms().JointNorms, c.start)
+		c.bundle.takeJointNorms(withNorms().JointNorms)
 		if isJoint := c.bundle.JointNorms != nil; isJoint != c.isJoint || isJoint == slices.Contains(c.bundle.Faults, localWarning) {
 			t.Errorf("%s: joint is %v with the findings %q, want %v", name, isJoint, c.bundle.Faults, c.isJoint)
 		}
@@ -110,18 +108,16 @@ func TestOnlyANewPackGetsJointNorms(t *testing.T) {
 func TestOnlyANewPackGetsTheControl(t *testing.T) {
 	for name, c := range map[string]struct {
 		bundle Bundle
-		start  Start
 		want   float64
 	}{
 		"a new pack":         {want: 0.15},
-		"a saved run":        {start: Start{AsRelease0160: true}},
 		"a pack of 0.16.0":   {bundle: Bundle{Untrained: "00", JointNorms: &batchnorm.Layers{}}},
 		"a pack that has it": {bundle: Bundle{Untrained: "00", JointNorms: &batchnorm.Layers{Control: 0.2}}, want: 0.2},
 	} {
-		c.bundle.takeJointNorms(withNorms().JointNorms, c.start)
-		frame := c.bundle.startFrame(c.start)
+		c.bundle.takeJointNorms(withNorms().JointNorms)
+		frame := c.bundle.startFrame(Start{})
 		hasKey := bytes.Contains(c.bundle.Encode(), []byte("control"))
-		if frame.NormControl != c.want || hasKey != (c.want != 0) || frame.As0160 != c.start.AsRelease0160 {
+		if frame.NormControl != c.want || hasKey != (c.want != 0) {
 			t.Errorf("%s: the frame is %+v, want a control of %v in it and in the pack\n%s", name, frame, c.want, c.bundle.Encode())
 		}
 	}

@@ -39,9 +39,6 @@ func asking(questions ...string) Asked {
 }
 
 func TestOutcomesThatAreCodedByNumbers(t *testing.T) {
-	saved := asking("nnet(y ~ .)")
-	saved.AsRelease090 = true
-
 	for _, c := range []struct {
 		cells            string
 		about            Asked
@@ -54,7 +51,6 @@ func TestOutcomesThatAreCodedByNumbers(t *testing.T) {
 		{cells: "0.0 1.0", about: asking("lm(y ~ age)"), drafted: "y (0 to 2)"},
 		{cells: "0.0 1.0", about: asking("nnet(age ~ y)"), drafted: "y (0 to 2)"},
 		{cells: "0.0 1.0", about: Asked{}, drafted: "y (0 to 2)"},
-		{cells: "0.0 1.0", about: saved, drafted: "y (0 to 2)"},
 		{cells: "0.0 1.5", about: asking("nnet(y ~ .)"), drafted: "y (0 to 2)"},
 		{cells: "0 1 2", about: asking("nnet(y ~ .)"), drafted: "y (0 to 3)", warning: "write factor(y) as"},
 		{cells: "1 2 400", about: asking("nnet(factor(y) ~ .)"), drafted: "y (1, 2, 400)"},

@@ -35,28 +35,12 @@ type Asked struct {
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
 	Seed  uint64 // of the split
-
-	// AsRelease090 drafts and splits as releases up to 0.9.0 did, so that the runs which they saved compute as before.
-	AsRelease090 bool
-	// These are as in [reading.Options].
-	AsRelease0110, AsRelease0120, AsRelease0130, AsRelease0140 bool
 }
 
 // draftOptions returns what a draft needs to know about the questions. An outcome whose levels the user lists is left to
 // [Cohort.SetLevels].
 func (a Asked) draftOptions() reading.Options {
-	if a.AsRelease090 {
-		return reading.Options{AsRelease0110: true, AsRelease0120: true, AsRelease0130: true}
-	}
-
 	options := outcome.DraftOptions(a.Questions)
-	options.AsRelease0110 = a.AsRelease0110
-	options.AsRelease0120 = a.AsRelease0120
-	options.AsRelease0130 = a.AsRelease0130 || a.AsRelease0120
-	options.AsRelease0140 = a.AsRelease0140
-	if a.AsRelease0110 && options.Training != nil {
-		options.Training.Events = nil
-	}
 	options.Outcomes = slices.DeleteFunc(options.Outcomes, func(o reading.Outcome) bool {
 		return slices.ContainsFunc(a.Levels, func(entry string) bool { return strings.HasPrefix(entry, o.Name+"=") })
 	})

@@ -55,7 +55,7 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 	}
 
 	column := &siteColumn{variable: v, patient: report.Account.Column}
-	keepsSpelling := !about.AsRelease090 && len(cells) == len(values)
+	keepsSpelling := len(cells) == len(values)
 	for row, value := range values {
 		s := site{rank: value, text: strconv.FormatFloat(value, 'f', -1, 64)}
 		if v.Levels != nil {

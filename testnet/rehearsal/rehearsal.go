@@ -69,7 +69,6 @@ type Testnet struct {
 	// GeneratedName identifies the flags that describe the study, if any do. The same flags can give other files, as when a
 	// program draws its initial weights.
 	GeneratedName string
-	Equivalent    [][]byte // the study files that other releases write for these flags
 
 	Warnings map[string][]string // to repeat beside the result of a study, by its name
 

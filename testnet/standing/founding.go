@@ -114,13 +114,8 @@ func (f Playground) resume(federation *Federation) (study string, err error) {
 		study = filepath.Join(f.Dir, was.Study)
 	}
 	// ProposeHalf reports a study that cannot be read.
-	if files, err := service.ReadStudy(study); err == nil {
-		for _, text := range append([][]byte{files[proposal.StudyFile]}, f.Settings.Equivalent...) {
-			files[proposal.StudyFile] = text
-			if digestStudy(files) == was.Proposed {
-				study = ""
-			}
-		}
+	if files, err := service.ReadStudy(study); err == nil && digestStudy(files) == was.Proposed {
+		study = ""
 	}
 	if was.Generated != "" && was.Generated == f.Settings.GeneratedName {
 		study = ""

@@ -35,8 +35,8 @@ type Federation struct {
 	Warnings []string
 	// IsEdited, which only a program has, reports whether its files or its data have changed since the sweep began.
 	IsEdited func() bool
-	// SavedSets has [Run.Sets] of the saved run that this one repeats, or nil.
-	SavedSets []string
+	// Saved is the outcome of the saved run that this one repeats, or nil.
+	Saved *Saved
 	// WithoutQuorum is [availability.Outages] of the hospitals.
 	WithoutQuorum []float64
 

@@ -15,13 +15,24 @@ const (
 		"changed. `hospital-node testnet run FILE --mode virtual` replays the recorded sets"
 )
 
+// Saved is the outcome of a run that a sweep has saved.
+type Saved struct {
+	Sets          []string // see [Run.Sets]
+	State         string   // see Run.State
+	WhyOtherState string   // a clause on what can lead from the same sets to another state
+}
+
 // fidelityCautions says where a run that has ended differs from a proposed study, or from the saved run that it repeats.
 func (s *simulation) fidelityCautions() (cautions []string) {
 	if !newstudy.CanStartInTurns(s.Study, s.Thresholds) && slices.ContainsFunc(s.schedules, s.beginsAway) {
 		cautions = append(cautions, startCaution)
 	}
-	if s.SavedSets != nil && !slices.Equal(s.run.Sets(), s.SavedSets) {
+	switch saved := s.Saved; {
+	case saved == nil || saved.Sets == nil:
+	case !slices.Equal(s.run.Sets(), saved.Sets):
 		cautions = append(cautions, otherSetsCaution)
+	case StateDigest(s.state) != saved.State:
+		cautions = append(cautions, "the saved state is not reached: "+saved.WhyOtherState)
 	}
 	return cautions
 }

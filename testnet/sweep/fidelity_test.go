@@ -15,10 +15,13 @@ func TestARunSaysThatItLeavesOutTheWaitForTheStart(t *testing.T) {
 	}
 }
 
-func TestARunWithItsSavedSetsHasNoCaution(t *testing.T) {
-	again := synthetic(t, 4, 1, "rounds = 2")
-	again.SavedSets = finished(t, synthetic(t, 4, 1, "rounds = 2")).Sets()
-	if run := finished(t, again); slices.Contains(run.Cautions, otherSetsCaution) {
-		t.Errorf("the sets are %q, want %q", run.Sets(), again.SavedSets)
+func TestARepeatedRunSaysWhyItMissesItsSavedState(t *testing.T) {
+	first := finished(t, synthetic(t, 4, 1, "rounds = 2"))
+	for state, want := range map[string][]string{first.State: nil, "another": {"the saved state is not reached: why"}} {
+		again := synthetic(t, 4, 1, "rounds = 2")
+		again.Saved = &Saved{Sets: first.Sets(), State: state, WhyOtherState: "why"}
+		if got := finished(t, again).Cautions; !slices.Equal(got, slices.Concat(want, first.Cautions)) {
+			t.Errorf("with the saved state %s, the cautions are %q, want %q", state, got, want)
+		}
 	}
 }

@@ -85,11 +85,6 @@ class Findings(unittest.TestCase):
             with self.subTest(name):
                 self.assertEqual(stepping(*lines), [])
 
-    def test_a_saved_run_of_0_16_gains_no_finding(self):
-        for name, (pattern, *lines) in DIFFERENT.items():
-            with self.subTest(name):
-                self.assertEqual([fault for fault in stepping(*lines, as_0_16=True) if re.search(pattern, fault)], [])
-
     def test_a_step_for_one_example_is_told_only_of_its_moving_buffer(self):
         (fault,) = stepping(RUNNING, "loss = criterion(out[:1] - model.seen.clone(), batch[1][:1])\n" + MEAN, ", micro_batch=1")
         self.assertIn(BUFFERS, fault)
@@ -126,7 +121,6 @@ class Advice(unittest.TestCase):
         self.assertRaisesRegex(SystemExit, r"consilium\.load.*key start", script, SGD + LINE + LINE)
         first = "head = optim.SGD(model[1].parameters(), 0.5)\nslower = lr_scheduler.StepLR(head, 2)\n"
         self.assertEqual(script(first + SGD + LINE)[0][0]["faults"], [])
-        self.assertIn("is not used", script(first + SGD + LINE, as_0_16=True)[0][0]["faults"][0])
 
     def test_a_gan_is_not_advised_to_use_one_optimiser(self):
         two = "optimizer, other, scheduler = optim.SGD(model[0].parameters(), 0.1), optim.SGD(model[1].parameters(), 0.1), None\n"

@@ -207,7 +207,6 @@ class Warnings(unittest.TestCase):
         for layer in (lambda first: nn.LSTM(4, 4, batch_first=first), lambda first: nn.Softmax(dim=int(first)),
                       lambda first: nn.TransformerEncoderLayer(4, 1, 8, batch_first=first)):
             self.assertIn("depends on the other patients", faults(layer(False), functional.mse_loss))
-            self.assertNotIn("other patients", faults(layer(False), functional.mse_loss, as_earlier=True))
             self.assertIn("The loss of a batch", faults(layer(True), dice))
             self.assertEqual(faults(layer(True), functional.mse_loss), "")
 
@@ -216,7 +215,6 @@ class Warnings(unittest.TestCase):
             consilium.fit(nn.Linear(3, 1), inputs=["marker", "ill"], outcome="ill")
 
         self.assertIn("ill is also among the inputs", faults_of(program, **TABLE))
-        self.assertEqual(faults_of(program, as_earlier=True, **TABLE), "")
 
     def test_the_target_is_no_column_of_a_dataset(self):
         ill, size, rare = Y.float()[:, None], X ** 2, (torch.arange(60) < 3).float()[:, None]

@@ -1,7 +1,8 @@
 package catalogue
 
 import (
-	"slices"
+	"bytes"
+	"fmt"
 
 	"consilium/node"
 	"consilium/node/study"
@@ -28,7 +29,8 @@ func (e *Entry) Answers(r Request) bool {
 		return false
 	case finished && e.Study.Spec.Privacy != nil && e.Study.MayRead(e.Self): // its budget is spent, even if its results were deleted
 		return true
-	case !r.Ask, studyfiles.IsDeleted(node.StudyDir(e.Catalogue.home, e.Study.Hash)):
+	case !r.Ask && (finished || !e.Study.Spec.IsFromEarlierRelease()), // the node knows its own open proposals by their completed files
+		studyfiles.IsDeleted(node.StudyDir(e.Catalogue.home, e.Study.Hash)):
 		return false
 	}
 
@@ -39,31 +41,27 @@ func (e *Entry) Answers(r Request) bool {
 	return e.Study.Approved().Has(e.Self)
 }
 
-// WasWrittenAs reports whether the study's file is the written one, apart from the defaults that a node adds.
-func (e *Entry) WasWrittenAs(written []byte) bool {
+// HasStudyFile reports whether the study's file is the written one, apart from the defaults that a node adds.
+func (e *Entry) HasStudyFile(written []byte) bool {
 	stored := e.Study.Proposal.Files[proposal.StudyFile]
-	isProposalOf := func(text []byte) bool { return defaults.IsProposalOf(stored, text) }
-	return isProposalOf(written) || slices.ContainsFunc(e.completions(written), isProposalOf)
-}
-
-// completions returns the texts that a node may have made of a private program's study file under the entry's roster. Only these have
-// defaults below their first lines.
-func (e *Entry) completions(written []byte) (texts [][]byte) {
-	if stored := e.Study.Spec; stored.Privacy == nil || stored.Kind() != study.Program {
-		return nil
+	if defaults.IsProposalOf(stored, written) {
+		return true
+	}
+	if spec := e.Study.Spec; spec.Privacy == nil || spec.Kind() != study.Program {
+		return false
 	}
 
-	// A study that cannot be parsed or completed with the stored files was never proposed with them.
+	// A private program has further defaults, which depend on its pack and on the roster.
 	read := func(name string) ([]byte, error) { return e.Study.Proposal.Files[name], nil }
 	spec, err := study.Parse(written, read)
-	if err != nil {
-		return nil
+	if err == nil {
+		spec, err = newstudy.Complete(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds()}, read)
 	}
-	versions, _ := newstudy.Versions(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds()}, read)
-	for _, version := range versions {
-		texts = append(texts, version.Text())
+	if err != nil { // so it was never proposed with the stored files
+		return false
 	}
-	return texts
+	number := fmt.Appendf(nil, "computation = %d\n", spec.Computation)
+	return defaults.IsProposalOf(stored, bytes.Replace(spec.Text(), number, nil, 1))
 }
 
 // SpendsAgain ends the lines of an approval text on the studies that a private one repeats. The proposer's command warns if it finds it.

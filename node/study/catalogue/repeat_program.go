@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 
 	"consilium/node/study"
 	"consilium/node/study/proposal"
@@ -20,15 +19,14 @@ const (
 	OtherProgram Likeness = iota
 	SameSources           // the command and its files
 	SameTraining          // also the model and the loop, which can depend on pretrained weights or on the environment
-	Repacked              // also whatever the author's table decides, so that only the release that has packed it may differ
 )
 
-// HasFiles reports whether a study was proposed with these files, whose program a later release may have packed again.
+// HasFiles reports whether a study was proposed with these files, whose program may have been packed again.
 func HasFiles(s *proposal.Study, files map[string][]byte) bool {
 	stored := s.Proposal.Files
 	if s.Spec.Kind() == study.Program {
 		name := s.Spec.External.File
-		if b, err := trainer.ParseBundle(files[name]); err == nil && CompareProgram(s, b) == Repacked {
+		if b, err := trainer.ParseBundle(files[name]); err == nil && CompareProgram(s, b) == SameTraining {
 			stored = maps.Clone(stored)
 			stored[name] = files[name]
 		}
@@ -48,10 +46,8 @@ func CompareProgram(s *proposal.Study, b *trainer.Bundle) Likeness {
 		return OtherProgram
 	case !trainAlike(stored, b):
 		return SameSources
-	case !isRepacked(stored, *b):
-		return SameTraining
 	}
-	return Repacked
+	return SameTraining
 }
 
 func describeSources(b *trainer.Bundle) string {
@@ -66,35 +62,4 @@ func trainAlike(a, b *trainer.Bundle) bool {
 		return a.Loop == b.Loop
 	}
 	return a.Loop.HasStepsOf(b.Loop) && a.Loop.HasBatchesOf(b.Loop)
-}
-
-// releaseKeys matches the lines of a packed program that the release decides, and not the program's author.
-var releaseKeys = []*regexp.Regexp{TopLevelKey("faults"), TopLevelKey("corrections"), TopLevelKey("checks_scalers")}
-
-// TopLevelKey matches a key's line in a pack where it precedes all tables, and so is no part of a source file. $1 is the text before it.
-func TopLevelKey(name string) *regexp.Regexp {
-	return regexp.MustCompile(`\A((?:[^\[\n].*\n|\n)*?)` + name + ` = .*\n`)
-}
-
-// isRepacked reports whether a pack differs from an earlier one at most in those lines or by what later releases have improved.
-func isRepacked(earlier *trainer.Bundle, later trainer.Bundle) bool {
-	if earlier.JointNorms == nil {
-		later.JointNorms = nil
-	} else if later.JointNorms != nil {
-		norms := *later.JointNorms
-		norms.Control = earlier.JointNorms.Control
-		later.JointNorms = &norms
-	}
-	if earlier.Loop != nil && later.Loop != nil {
-		loop := *later.Loop
-		loop.BreaksTies = earlier.Loop.BreaksTies
-		later.Loop = &loop
-	}
-
-	a, b := earlier.Encode(), later.Encode()
-	for _, key := range releaseKeys {
-		a = key.ReplaceAll(a, []byte("$1"))
-		b = key.ReplaceAll(b, []byte("$1"))
-	}
-	return bytes.Equal(a, b)
 }

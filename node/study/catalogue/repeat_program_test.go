@@ -3,7 +3,6 @@ package catalogue
 import (
 	"testing"
 
-	"consilium/model/batchnorm"
 	"consilium/model/loop"
 	"consilium/node/trainer"
 )
@@ -25,17 +24,5 @@ func TestALineWithOtherWeightsOrEpochsIsAnotherStudy(t *testing.T) {
 		if got := trainAlike(&stored, &packed); got != c.isAlike {
 			t.Errorf("with %s the packs are alike: %v, want %v", name, got, c.isAlike)
 		}
-	}
-}
-
-func TestAPackIsRecognisedWithoutItsLaterCorrections(t *testing.T) {
-	earlier := trainer.Bundle{Loop: &loop.Loop{Epochs: 3}, JointNorms: &batchnorm.Layers{}}
-	current := trainer.Bundle{Loop: &loop.Loop{Epochs: 3, BreaksTies: true}, JointNorms: &batchnorm.Layers{Control: 0.15}}
-
-	if !isRepacked(&earlier, current) || !isRepacked(&current, earlier) {
-		t.Error("a pack with the keys of 0.17.0 is not recognised as the one without them")
-	}
-	if !current.Loop.BreaksTies || current.JointNorms.Control == 0 {
-		t.Error("the comparison has changed a pack")
 	}
 }

@@ -18,7 +18,7 @@ import (
 // Federation is what the defaults depend on, besides the study.
 type Federation struct {
 	Thresholds protocol.Thresholds
-	Without    Keys // that a member cannot read, or that a testnet does without
+	Without    Keys // that a saved run does without
 
 	// Carried says whether the training that a study repeats has carried gradients, or returns nil if it repeats none. It may be nil.
 	Carried func(*study.Study) *bool
@@ -26,14 +26,13 @@ type Federation struct {
 
 // Keys is a set of the defaults that can be withheld.
 type Keys struct {
-	Colluders    bool // the quorum that this key asks for
-	StrictQuorum bool // that quorum, if it is the strict one
-	Selection    bool
-	Stopping     bool
-	Carry        bool
-	CarryByAll   bool // the condition that all networks can carry; in 0.8.0 one was enough
-	CallOptions  bool // those of nnet
-	Masked       bool // the scheme of a federation that tolerates Byzantine members
+	Colluders   bool // the quorum that this key asks for
+	Selection   bool
+	Stopping    bool
+	Carry       bool
+	CarryByAll  bool // the condition that all networks can carry; in 0.8.0 one was enough
+	CallOptions bool // those of nnet
+	Masked      bool // the scheme of a federation that tolerates Byzantine members
 }
 
 // maxSteps bounds the defaults that one study can take. Each is taken once, so only a fault in [Next] can reach it.
@@ -41,76 +40,32 @@ const maxSteps = 32
 
 // Complete returns a study with all the defaults that it lacks. It must not be settled yet. read reads the files that it names.
 func Complete(s *study.Study, f Federation, read func(name string) ([]byte, error)) (*study.Study, error) {
-	all, err := steps(s, f, read)
-	if err != nil {
-		return nil, err
-	}
-	return all[len(all)-1], nil
-}
-
-// Versions returns each form in which this release or an earlier one may have proposed a study, the result of [Complete] last. A node
-// looks for all of them among its proposals, so that the same file does not start a second study after an upgrade.
-func Versions(s *study.Study, f Federation, read func(name string) ([]byte, error)) ([]*study.Study, error) {
-	var releases []Federation
-	if QuorumForColluders(s, f.Thresholds) != "" { // before 0.8.0, the key colluders did not raise the quorum
-		earlier := f
-		earlier.Without.Colluders = true
-		releases = append(releases, earlier)
-	}
-
-	// 0.8.0 wrote carry whatever the other networks and earlier studies were.
-	earlier := f
-	earlier.Without.CarryByAll = true
-	earlier.Carried = nil
-	if defaultsToCarry(s, earlier) != defaultsToCarry(s, f) {
-		releases = append(releases, earlier)
-	}
-
-	var all []*study.Study
-	for _, release := range append(releases, f) {
-		versions, err := steps(s, release, read)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, versions...)
-	}
-	return all, nil
-}
-
-// steps returns a study as it was written, and after each default that [Next] gives it. The scheme and the number come last.
-func steps(s *study.Study, f Federation, read func(name string) ([]byte, error)) ([]*study.Study, error) {
 	s, err := withCallOptions(s, f, read)
 	if err != nil {
 		return nil, err
 	}
 
-	all := []*study.Study{s}
 	for range maxSteps {
 		text := Next(s, f)
 		if text == nil {
 			if masked := withMasked(s, f, read); masked != nil {
-				all = append(all, masked)
+				s = masked
 			}
-			numbered, err := withComputation(all[len(all)-1], read)
-			return append(all, numbered), err
+			return withComputation(s, read)
 		}
 
 		if s, err = study.Parse(text, read); err != nil {
 			return nil, err
 		}
-		all = append(all, s)
 	}
 	return nil, fmt.Errorf("cannot complete %s: it still lacks a default after %d were added. Report this fault, with the study file",
 		s.Name, maxSteps)
 }
 
 // Next is one step of [Complete]. It returns the study's text with one more default, or nil if it lacks none but the scheme.
-//
-// The defaults of a new release must come last, so that [Versions] includes what the earlier releases made of the same file. The quorum
-// for colluders cannot, since it takes the place of the safe one.
 func Next(s *study.Study, f Federation) []byte {
 	quorum := QuorumForColluders(s, f.Thresholds)
-	if quorum != "" && !f.Without.Colluders && (quorum == study.QuorumSafe || !f.Without.StrictQuorum) {
+	if quorum != "" && !f.Without.Colluders {
 		return defaults.WithQuorum(s.Text(), quorum)
 	}
 

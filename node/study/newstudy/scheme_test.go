@@ -33,10 +33,9 @@ func TestMaskedIsTheDefaultWithByzantineMembers(t *testing.T) {
 		written, err := study.Parse([]byte("name = 's'\n"+c.text), read)
 		require.NoError(t, err)
 		f := Federation{Thresholds: protocol.Thresholds{Parties: 8, Liars: c.liars}}
-		versions, err := Versions(written, f, read)
+		proposal, err := Complete(written, f, read)
 		require.NoError(t, err)
 
-		proposal := versions[len(versions)-1]
 		if proposal.Scheme != c.want || !defaults.IsProposalOf(proposal.Text(), written.Text()) {
 			t.Errorf("with f = %d, want scheme %s and the written text in:\n%s", c.liars, c.want, proposal.Text())
 		}

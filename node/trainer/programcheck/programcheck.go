@@ -62,7 +62,9 @@ const VoidsEpsilon = "The study's epsilon does not hold for this program, becaus
 
 // MixesPatients reports whether a finding says that patients influence each other's gradients or metrics.
 func MixesPatients(text string) bool {
-	return strings.HasSuffix(text, CodeMixesPatients) || mixedPatientsUntil090(text)
+	return strings.HasSuffix(text, CodeMixesPatients) || // which the packs of releases up to 0.9.0 lack
+		strings.HasPrefix(text, "One patient's gradient depends on the other rows of the hospital's table, ") ||
+		strings.HasPrefix(text, "One test patient's example depends on the other rows of the hospital's table, ")
 }
 
 // IsInconclusive reports whether a finding says that a check gave no answer.

@@ -8,7 +8,7 @@ import torch
 
 from .._fit import loop_optimiser, loop_schedule
 from .._fit.loop import ONE_MODEL, Loop
-from .._node import findings, launch
+from .._node import findings
 from .._node.refusal import CannotHonour
 
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
@@ -57,13 +57,12 @@ def _describe_unused(model: torch.nn.Module, loop: Optional[Loop]) -> Iterator[s
     gc.collect()  # or an optimiser that the script has replaced would be found
     objects = gc.get_objects()
 
-    if not launch.start().as_0_16:
-        held = [loop_optimiser.held_by(value) for value in objects if is_of_model(value)]
-        if any(first.isdisjoint(second) for first, second in itertools.combinations(held, 2)):
-            yield _SEVERAL_OPTIMISERS
-            return
-        if loop and loop.optimizer:  # any other belongs to another phase, and so does its scheduler
-            objects = [value for value in objects if loop_schedule.is_scheduler(value) and getattr(value, "optimizer", None) is loop.optimizer]
+    held = [loop_optimiser.held_by(value) for value in objects if is_of_model(value)]
+    if any(first.isdisjoint(second) for first, second in itertools.combinations(held, 2)):
+        yield _SEVERAL_OPTIMISERS
+        return
+    if loop and loop.optimizer:  # any other belongs to another phase, and so does its scheduler
+        objects = [value for value in objects if loop_schedule.is_scheduler(value) and getattr(value, "optimizer", None) is loop.optimizer]
 
     for value in objects:
         if is_of_model(value) and value not in used:

@@ -8,7 +8,6 @@ import torch
 
 from .. import torchrun
 from .._model import state
-from .._node import launch
 from .._node.arrays import array
 from .learner import EVALUATION_BATCH, Learner, Mean, last_operation, sample_readable
 from .short_form import Supervised
@@ -46,7 +45,7 @@ class Constant:
         try:
             loss = learner.loss(batch, len(indices)).mean
             is_metric = self._reports_loss or "loss" in metrics and math.isclose(metrics["loss"].mean, loss.item(), rel_tol=1e-4)
-            if is_metric and not launch.start().as_earlier:
+            if is_metric:
                 self.outputs = self._count_outputs(batch, len(indices), metrics)
             if "labels" in metrics and _is_plain_cross_entropy(loss, metrics["labels"].size):
                 return "cross-entropy" if is_metric else "unweighted"

@@ -34,8 +34,6 @@ class Start:
 
     # What this launch is for.
     inspect: bool = False  # the program is only being packed: it is checked and described, and does not train
-    as_earlier: bool = False  # it is packed with the findings of release 0.8.0
-    as_0_16: bool = False  # likewise, with none that came after release 0.16.0
     validate: bool = False
     trained_by: str = ""
     max_values: float = math.inf

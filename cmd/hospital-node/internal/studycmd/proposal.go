@@ -26,7 +26,7 @@ func ProposeFromStdin(ctx context.Context, a *cli.App, f *Flags) (*Report, error
 }
 
 // ProposeOnce proposes a study, unless one with the same files is open or has finished.
-func ProposeOnce(ctx context.Context, a *cli.App, f *Flags, files map[string][]byte, equivalent ...[]byte) (*Report, error) {
+func ProposeOnce(ctx context.Context, a *cli.App, f *Flags, files map[string][]byte) (*Report, error) {
 	shown, err := service.NewClient(f.Home).Propose(ctx, service.Wanted{
 		Person: cmp.Or(f.As, cli.PersonName()),
 		Files:  files,
@@ -35,8 +35,6 @@ func ProposeOnce(ctx context.Context, a *cli.App, f *Flags, files map[string][]b
 		Again:  f.Again,
 		Draft:  f.Draft,
 		Folder: f.Folder(),
-
-		Equivalent: equivalent,
 	})
 	if err != nil {
 		return nil, err

@@ -5,11 +5,9 @@ import (
 	"regexp"
 	"slices"
 
-	"consilium/model/batchnorm"
 	"consilium/node/study"
 	"consilium/node/study/defaults"
 	"consilium/node/study/newstudy"
-	"consilium/node/trainer"
 	"consilium/protocol"
 	"consilium/testnet/input"
 	"consilium/testnet/sweep"
@@ -66,19 +64,5 @@ func addProgramDefaultsOf(release string, settings *study.Study, weights int) {
 	settings.Selection = cmp.Or(settings.Selection, study.SelectionFullest)
 	if settings.Privacy != nil && cmp.Or(settings.Scheme, "auto") == "auto" && weights >= defaults.LargeModel {
 		settings.Scheme = protocol.SchemeMasked
-	}
-}
-
-// trainAsPacked keeps a rehearsal, which inspects even a packed program anew, from adding the keys of release 0.17.0 to a file that
-// lacks them. packed may be nil.
-func trainAsPacked(inspected, packed *trainer.Bundle) {
-	if packed == nil {
-		return
-	}
-	if inspected.JointNorms != nil {
-		inspected.JointNorms.Control = cmp.Or(packed.JointNorms, &batchnorm.Layers{}).Control
-	}
-	if inspected.Loop != nil {
-		inspected.Loop.BreaksTies = packed.Loop != nil && packed.Loop.BreaksTies
 	}
 }
