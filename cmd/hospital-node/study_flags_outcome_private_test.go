@@ -25,7 +25,7 @@ func TestAPrivateOutcomeSaysWhyItIsNotTheRegression(t *testing.T) {
 		{flags: "--rounds 9", want: "Because of --rounds, .* DP-SGD, .* holds back a third"},
 		{flags: "--rate 0.1 --decay 2", want: "Because of --rate and --decay, "},
 		{flags: "--model mlp", want: "^With a few thousand patients, .* rarely beats the regression"},
-		{barred: chur, want: "without chur, .* 0.12.0"},
+		{barred: chur, want: "without chur, .* revision 1"},
 	} {
 		d, _, err := parseDesign(t, proposeCommand, "--outcome y --privacy 3 "+c.flags)
 		require.NoError(t, err)
@@ -131,5 +131,5 @@ func TestABarredHospitalSelectsTheEarlierPrivateCallAndNoLinePaysTwice(t *testin
 
 	f.write(ledger, before)
 	f.checkRepeats()
-	f.expect(f.run(exitOK, "study propose --home bern "+line+"1"), "That study has the call of an earlier release, which can flatten")
+	f.expect(f.run(exitOK, "study propose --home bern "+line+"1"), "Nothing was proposed", "nnet(readmitted ~ ., adaptive = TRUE)")
 }

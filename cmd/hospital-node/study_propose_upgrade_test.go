@@ -58,8 +58,9 @@ func TestAfterAnUpgradeALineReturnsItsStudyOrAsksForAgain(t *testing.T) {
 		w.expect(w.run(exitInput, line+other), "the study ask-000000 of", "has the same outcome", "spends the budget again", "add --again")
 	}
 
-	hash := hashInJSON.FindStringSubmatch(w.run(exitOK, line+" --model mlp --again --json"))[1]
-	w.expect(w.run(exitOK, line+" --model mlp"), "Nothing was proposed", hash[:12])
+	const other = line + " --model mlp --dictionary bern.toml"
+	hash := hashInJSON.FindStringSubmatch(w.run(exitOK, other+" --again --json"))[1]
+	w.expect(w.run(exitOK, other), "Nothing was proposed", hash[:12])
 }
 
 func TestATestnetResumesWithTheStudyOfItsRelease(t *testing.T) {

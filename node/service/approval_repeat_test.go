@@ -57,7 +57,7 @@ func TestARepeatKeepsTheCarryOfATrainingWithAbsences(t *testing.T) {
 				t.Errorf("proposing the other value: %v", err)
 			}
 
-			e.proposeUnchecked(0, filesOf("unchecked", firstLine+changed))
+			e.proposeUnchecked(0, filesOf("unchecked", firstLine+fmt.Sprintln("carry =", !carried)+networkOf("rounds = 9, redraw = TRUE")))
 			for i := 1; i < 4; i++ {
 				e.wait(i, "unchecked", proposal.Asked)
 				shown, err := e.services[i].Show(t.Context(), "unchecked", "")

@@ -33,15 +33,15 @@ func TestEqualRowsAreDrawnSeparatelyOrWarnedOf(t *testing.T) {
 		}
 
 		dictionary := []byte(askedDictionary + "[population]\nolder = \"age > 42\"\n")
-		const keys = "population = 'older'\ntick = '20ms'\n[analysis]\nSex = 'nnet(sex ~ age, rounds = 2%s)'\n"
+		const keys = "population = 'older'\ntick = '20ms'\n[analysis]\nSex = 'nnet(sex ~ age, rounds = 2)'\n"
 		isWarned := func(shown *Shown) bool {
 			return strings.Contains(strings.Join(shown.Implausible, " "), "few distinct rows")
 		}
 
-		shown, spec, err := f.ask(dictionary, "apart", fmt.Sprintf(keys, `, split = "rows"`))
+		shown, spec, err := f.ask(dictionary, "apart", keys)
 		require.NoError(t, err)
 		if isWarned(shown) {
-			t.Errorf("with the option, the proposer reads %q", shown.Implausible)
+			t.Errorf("with the default, the proposer reads %q", shown.Implausible)
 		}
 		f.answerAll("apart", 1, 2)
 
@@ -58,9 +58,9 @@ func TestEqualRowsAreDrawnSeparatelyOrWarnedOf(t *testing.T) {
 			t.Errorf("%d patients are marked, and %d were tested", marked, tested)
 		}
 
-		shown, _, err = f.ask(dictionary, "together", fmt.Sprintf(keys, ""))
-		require.NoError(t, err)
-		if !isWarned(shown) {
+		text := firstLine + "name = 'together'\ndictionary = 'd.toml'\n" + keys
+		f.proposeUnchecked(0, map[string][]byte{"study.toml": []byte(text), "d.toml": dictionary})
+		if shown = f.read(0, "together"); !isWarned(shown) {
 			t.Errorf("without the option, the proposer reads %q", shown.Implausible)
 		}
 	})

@@ -26,7 +26,7 @@ func TestAfterAnUpgradeARequestReturnsItsStudyOrAsksForAgain(t *testing.T) {
 		}
 
 		written := text("old", "nnet(sex ~ age, rounds = 3)")
-		f.proposeUnchecked(0, request(written, false, false).Files)
+		f.proposeUnchecked(0, request("selection = \"fullest\"\n"+written, false, false).Files)
 		if shown := f.send(request(written, false, false)); !shown.Known {
 			t.Error("the file of an open study has started another")
 		}
