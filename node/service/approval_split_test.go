@@ -58,8 +58,8 @@ func TestEqualRowsAreDrawnSeparatelyOrWarnedOf(t *testing.T) {
 			t.Errorf("%d patients are marked, and %d were tested", marked, tested)
 		}
 
-		text := firstLine + "name = 'together'\ndictionary = 'd.toml'\n" + keys
-		f.proposeUnchecked(0, map[string][]byte{"study.toml": []byte(text), "d.toml": dictionary})
+		stored := firstLine + "name = 'together'\ndictionary = 'd.toml'\n" + keys
+		f.proposeUnchecked(0, map[string][]byte{"study.toml": []byte(stored), "d.toml": dictionary})
 		if shown = f.read(0, "together"); !isWarned(shown) {
 			t.Errorf("without the option, the proposer reads %q", shown.Implausible)
 		}
