@@ -11,7 +11,7 @@ import (
 )
 
 // A bulk connection (peers_bulk.go) goes to a member's usual TCP port, with the usual handshake. It differs in the name under which
-// it asks for yamux, which releases before 0.5.0 refuse.
+// it asks for yamux.
 const (
 	bulkMuxerID    = "/consilium/bulk-yamux/1"
 	maxBulkStreams = 64              // that a member may have open; a hospital needs one for each download from it

@@ -134,7 +134,7 @@ func (h *Hospital) sendMoves(to protocol.Party) {
 	ctx, cancel := context.WithTimeout(h.ctx, moveTimeout)
 	defer cancel()
 	s, err := h.NewStream(ctx, to, moveProtocol)
-	if err != nil { // an earlier version, or the connection has ended
+	if err != nil { // the peer lacks the protocol, or the connection has ended
 		h.Logger.Debug("tell where hospitals are", "hospital", h.Name(to), "error", err)
 		return
 	}

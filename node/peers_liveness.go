@@ -315,7 +315,7 @@ func (d *failureDetector) probe(c network.Conn, timeout time.Duration) (audible 
 
 	s, err := streamOn(ctx, c, livenessProtocol)
 	if errors.Is(err, multistream.ErrNotSupported[libp2p.ID]{}) {
-		return audible, nil // a release before 0.5.0, whose refusal is an answer too
+		return audible, nil // a refusal is an answer too
 	}
 	if err != nil {
 		return audible, err

@@ -58,7 +58,7 @@ func (d *failureDetector) checkAwaited(members protocol.Set) {
 	d.check(watchedBy(d.hospital.Self, members))
 }
 
-// report tells all other connected members which ones are late. One of an earlier release refuses the stream, and watches everybody.
+// report tells all other connected members which ones are late.
 func (d *failureDetector) report(late protocol.Set) {
 	h := d.hospital
 	for _, party := range protocol.NewSet(h.Connected()...).Minus(late).Parties() {

@@ -67,7 +67,7 @@ func (h *Hospital) Greet(p protocol.Party) {
 
 // newPubSub creates the pubsub instance that all studies share, each with topics of its own.
 //
-// pubsub.WithNoAuthor must stay out: it also rejects every message that names an author, as those of releases 0.1.0 and 0.2.0 do.
+// pubsub.WithNoAuthor must stay out: it also rejects every message that names an author.
 func newPubSub(h *Hospital) (*pubsub.PubSub, error) {
 	router := &directRouter{self: h.Host.ID(), subscriptions: newSubscriptionLimit(h)}
 	gossip, err := pubsub.NewPubSub(h.ctx, audienceHost{&migratingHost{Host: h.Host, hospital: h}, h}, router,

@@ -60,7 +60,7 @@ func (m *migratingHost) open(ctx context.Context, to peer.ID) (network.Stream, e
 	return s, err
 }
 
-// SetStreamHandler answers each new stream of a peer with this hospital's subscriptions, which releases up to 0.5.0 have then forgotten.
+// SetStreamHandler answers each new stream of a peer with this hospital's subscriptions, in case the peer has forgotten them.
 func (m *migratingHost) SetStreamHandler(id libp2p.ID, handle network.StreamHandler) {
 	m.Host.SetStreamHandler(id, func(s network.Stream) {
 		if outbound, found := m.outbound.Load(s.Conn().RemotePeer()); found {

@@ -78,7 +78,7 @@ func TestSubscriptionsOutliveTheirStreams(t *testing.T) {
 	})
 }
 
-// The library's own router, like releases up to 0.5.0, forgets a peer's subscriptions when its stream to that peer ends.
+// The library's own router forgets a peer's subscriptions when its stream to that peer ends.
 func TestSubscriptionsAreRepeatedToAPeerThatForgets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := nodetest.Honest(t, 3)

@@ -7,8 +7,8 @@ import (
 	"consilium/internal/test/require"
 )
 
-// TestSmallContentIsInlined: updates of ten thousand values travel inside messages, without a request. Release 0.1.0 had
-// shorter messages, and hospitals that use these get the same sum.
+// TestSmallContentIsInlined: updates of ten thousand values travel inside messages, without a request. Hospitals
+// that use shorter messages get the same sum.
 func TestSmallContentIsInlined(t *testing.T) {
 	const length = 10_000
 	masked := maskedDescription(4, 0, length, 32)

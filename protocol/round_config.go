@@ -37,8 +37,7 @@ type Config struct {
 	// Spool stores the large parts of this hospital's own posts; nil keeps them in memory.
 	Spool Spool
 	// AddFirst adds up the masked updates of a sliced round before the opening, so that they need no replicas, and adds again over
-	// the survivors after a dropout. It takes effect only if f = 0 and all hospitals set it. Releases up to 0.4.0 reject some of
-	// its messages as malformed, so it must not be set where they can take part.
+	// the survivors after a dropout. It takes effect only if f = 0 and all hospitals set it.
 	AddFirst bool
 	// Impatient ends the round without a set as soon as the absent, barred and abstaining hospitals leave fewer than
 	// Description.Smallest. It is for a round whose retry needs fewer hospitals, and takes effect if a quorum sets it.

@@ -41,9 +41,9 @@ type Description struct {
 const (
 	flagSliced = 1 << iota
 	flagWraps
-	flagSafeQuorum   // releases up to 0.5.0 refuse a description that has it
-	flagStrictQuorum // and so do releases up to 0.7.0
-	flagHybrid       // and releases up to 0.8.0
+	flagSafeQuorum
+	flagStrictQuorum
+	flagHybrid
 
 	knownFlags = 1<<iota - 1
 )

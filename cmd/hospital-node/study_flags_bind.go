@@ -92,7 +92,7 @@ func (d *design) define(row flagRow) {
 }
 
 // readsEnvironment reports whether a variable can set a command's flag. A node's environment has variables such as HOSPITAL_NODE_NAME
-// and HOSPITAL_NODE_DATA for other commands, which must not change a study. So only the flags that 0.9.0 read from there still are.
+// and HOSPITAL_NODE_DATA for other commands, which must not change a study. So only the flags below are read from there.
 func readsEnvironment(command studyCommand, name string) bool {
 	switch command {
 	case upCommand:

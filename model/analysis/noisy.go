@@ -53,8 +53,7 @@ func (q *Question) bounded() (dp.Mechanism, error) {
 }
 
 // Hidden describes one question's part of a noisy sum. A node adds up the lengths of the parts to size the round, and their costs to
-// charge the privacy budget. It draws the noise itself, for the whole sum. Question and Known serve only a deprecated function in
-// node/rounds/deprecated.go, which seeds the noise of each part with them.
+// charge the privacy budget. It draws the noise itself, for the whole sum.
 type Hidden struct {
 	Question string // its text and definitions, and not how a study calls it
 	Known    Known  // before this sum

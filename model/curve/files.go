@@ -82,7 +82,7 @@ func Read(folder string) (reports []Report, err error) {
 var countColumns = []string{"tested", "examples", "hospitals", "shortened"}
 
 // csv writes curves with a row for each round. Several curves are told apart by a last column. What was not measured is empty.
-// Estimated metrics follow the counts, whose places release 0.12.0 has fixed.
+// Estimated metrics follow the counts, which thus have the same places with and without them.
 func (r Report) csv(curves []Own, estimated ...string) []byte {
 	head := []string{"round"}
 	for _, name := range r.Metrics {

@@ -44,7 +44,7 @@ func NoteGap(dir string, gap Gap) error {
 	}
 
 	// The file is replaced as a whole, since a line that a power cut tears would take a caution out of the report. The newline comes
-	// first, as in the files of earlier releases.
+	// first, because a stored file may end without one.
 	line, _ := json.Marshal(gap) // it has only integers and text
 	return durable.WriteFile(file, fmt.Appendf(text, "\n%s", line), 0o600)
 }

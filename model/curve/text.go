@@ -53,7 +53,7 @@ func (r Report) Text() string {
 // round was chosen, who is missing, the AUC with its limits, the Benefit, and the flaws. The other model's table moves to the Details.
 func (r Report) BelowAnswer(answer string) Report {
 	r.belowAnswer = true
-	r.Warnings = slices.Concat(r.Omissions(), r.Warnings) // the answer of an earlier release's node lacks them
+	r.Warnings = slices.Concat(r.Omissions(), r.Warnings) // a stored answer may lack them
 	if r.comparison() == nil {                            // which needs the joint AUC beside its own
 		r.Final = nil
 	}

@@ -30,7 +30,7 @@ func (n *Node) ticked() protocol.Ticked {
 }
 
 // sitOutMark ends the digest in the query of a hospital that sits out the query's round. Such a hospital has no slot that is certainly empty, so it
-// says so in an exchange, where the connection authenticates it. To earlier releases the mark is the ID of an unknown message.
+// says so in an exchange, where the connection authenticates it.
 var sitOutMark = []byte("sits round out\x00\x00")
 
 // announceSitOut tells all connected hospitals at once not to wait for this one in the running round. Those that connect later

@@ -24,5 +24,5 @@
 //   - absence: who was missing from the sums.
 //   - noise*: the steps of a training with differential privacy, each summed once and over enough hospitals.
 //   - difference, evidence: hospitals that compute something else, and proofs of misbehaviour.
-//   - released: choices of earlier releases that stored studies keep.
+//   - kept_choices, pledge: choices that stored studies keep, and the logs that no round can finish.
 package driver

@@ -320,7 +320,7 @@ func (s *State) Say(to ed25519.PublicKey) (*Message, error) {
 }
 
 // addOwn adds this hospital's offer to the message for a member. One that may have signed a withdrawn offer is first asked to answer,
-// since releases up to 0.13.0 would overwrite their only copy of it.
+// so that the new offer cannot replace its only copy of that one.
 func (s *State) addOwn(m *Message, to string) error {
 	own, err := s.Own()
 	if err != nil {

@@ -150,7 +150,7 @@ func TestAReinstatedOfferIsCompletedWithoutItsSigner(t *testing.T) {
 	}
 }
 
-// A proposer of release 0.13.0 sends its next offer at once.
+// A proposer may send its next offer at once.
 func TestASignedOfferOutlivesItsReplacement(t *testing.T) {
 	all := cancelTooLate(t)
 	a, signer := all[0], all[1]

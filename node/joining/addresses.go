@@ -12,7 +12,7 @@ import (
 
 // A roster keeps the addresses with which its members joined, and members learn later ones from each other. A new member may reach
 // nobody at the old addresses, so its inviter adds the moves that it knows to each reply with a roster. They follow in a frame of their
-// own, which releases up to 0.11.0 neither send nor read.
+// own, which a reply may lack.
 
 // writeMoves sends the known moves after an encoded reply, if that has a roster. A guest that is refused learns no address.
 func (j *joiner) writeMoves(w io.Writer, reply []byte) error {

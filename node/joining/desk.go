@@ -23,7 +23,7 @@ const (
 	exchangeTimeout = 20 * time.Second
 	tick            = 500 * time.Millisecond
 	// idleInterval is how long a loop with nothing to do waits for a wake-up before it looks at the home all the same. Files may be
-	// changed by hand, or by the commands of releases up to 0.5.0, whose `confirm` waits ten seconds for the node.
+	// changed by hand, which sends no wake-up.
 	idleInterval = 8 * time.Second
 )
 

@@ -31,7 +31,7 @@ func (m *Members) serveRosterDigest(stream network.Stream, _ streams.Caller) {
 }
 
 // hasInForce reports whether a member has a roster in force, with the same signatures. It reports false for one that does not
-// answer, as releases up to 0.5.0 do not.
+// answer.
 func (m *Members) hasInForce(ctx context.Context, party protocol.Party, text string) bool {
 	stream, err := m.hospital.NewStream(ctx, party, rosterProtocol)
 	if err != nil {

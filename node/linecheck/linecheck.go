@@ -48,7 +48,7 @@ type Suspect struct {
 type Verdict int
 
 const (
-	Healthy    Verdict = iota // or it cannot be probed: it has closed, or the peer is of an earlier release
+	Healthy    Verdict = iota // or it cannot be probed: it has closed, or the peer refuses probes
 	Slow                      // no alternative is much faster
 	Stalled                   // it carries next to nothing, and no alternative works
 	Impaired                  // the alternative is much faster

@@ -20,9 +20,8 @@ import (
 // truncate or rewrite the record unnoticed.
 const (
 	headProtocol = "/consilium/record/1"
-	// headOffer is the ID that a node announces, while its handler also accepts headProtocol. Release 0.1.0 reports a peer's
-	// version only if that peer announces another number of some protocol, and its operators should learn that they have to
-	// upgrade.
+	// headOffer is the ID that a node announces, while its handler also accepts headProtocol. A member that knows
+	// only headProtocol thus sees another number, and tells its operators to upgrade.
 	headOffer   = "/consilium/record/2"
 	headTimeout = 30 * time.Second
 	maxHead     = 4 << 10

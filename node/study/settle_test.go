@@ -8,7 +8,7 @@ import (
 	"consilium/protocol/scheme"
 )
 
-// TestProgramsChooseLikeTheFirstRelease: release 0.1.0 may run at other hospitals of such a study, and all need one scheme.
+// TestProgramsChooseLikeTheFirstRelease: a training that release 0.1.0 has stored names no scheme, and must keep its own.
 func TestProgramsChooseLikeTheFirstRelease(t *testing.T) {
 	s, err := Parse([]byte("name = \"trial\"\nrounds = 2\n[program]\nfile = \"program.toml\"\n"), func(string) ([]byte, error) {
 		return []byte("run = [\"train\"]\n[[tensor]]\nname = \"w\"\ndtype = \"F32\"\nshape = [10000]\n"), nil

@@ -79,7 +79,7 @@ func (t *Trainer) askFingerprints(weights []byte, most int) (examples, error) {
 		return examples{}, err
 	}
 
-	// A library before 0.6.0 does not count its examples, and has no fingerprints of test examples, which come last.
+	// A program's own copy of the library may not count its examples, and then has no fingerprints of test examples, which come last.
 	training := all - int(reply.Tested)
 	return examples{
 		count:        max(int(min(reply.Examples, math.MaxInt32)), training),

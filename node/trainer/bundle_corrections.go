@@ -7,7 +7,7 @@ import (
 )
 
 // A correction changes what the Python library computes for some programs. Each node brings its own library, so a correction applies
-// only if the bundle records it: nodes before 0.8.0 refuse such a bundle, and an older bundle trains and predicts as it always has.
+// only if the bundle records it: any other bundle trains and predicts as it was approved.
 // corrections.py in the library explains each.
 
 const (

@@ -8,7 +8,7 @@ import (
 )
 
 // noteCoverage records which hospitals a sum of metrics lacks, so that the results can say whom each metric covers. The record is kept
-// beside the state, which has to stay as hospitals with earlier releases compute it.
+// beside the state, because logged sums must replay to the same state.
 func (t *Trainer) noteCoverage(before []byte, sum protocol.Vector) {
 	s, err := t.decodeState(before)
 	if err != nil || t.cfg.Keep == "" || len(sum) < t.Parties {

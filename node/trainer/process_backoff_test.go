@@ -81,7 +81,7 @@ func TestOnlyALauncherIsBlamedForExitCode127(t *testing.T) {
 	}
 }
 
-// A sandbox of 0.15.0 accepts any program, and hangs up on a question about itself.
+// An outdated sandbox accepts any program, and hangs up on a question about itself.
 func TestASandboxOfAnEarlierReleaseGetsNoArchive(t *testing.T) {
 	command := sandboxThat(t, func(conn net.Conn) {
 		if line, _ := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, readiness.Frame) {

@@ -24,7 +24,7 @@ func (cfg Config) launchWithData(b *Bundle) (_ *process, err error) {
 		cfg.data.Folder = cfg.DataFolder
 		err = reads.CheckHidden(cfg.Command, cfg.DataFolder)
 	}
-	if err == nil && cfg.data.InPlace { // a sandbox of 0.15.0, which fails this check, would start the program without its data
+	if err == nil && cfg.data.InPlace { // a sandbox that fails this check would start the program without its data
 		err = errors.Join(readiness.Check(strings.Join(cfg.Command, " "), nil)...)
 	}
 	if err == nil && b.Reads.IsTable() {

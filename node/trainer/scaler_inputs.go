@@ -18,7 +18,7 @@ type scalerInputs []struct {
 	Rows    int         `json:"rows"`
 	Digest  string      `json:"digest"` // of the values, in any order of the rows
 
-	// A library of 0.16.0 or later sets IsChecked and the fields that follow it here and in ownColumn, while it has no joint figures.
+	// A library that checks scalers sets IsChecked and the fields that follow it here and in ownColumn, while it has no joint figures.
 	IsChecked bool `json:"checked"`
 	Copies    int  `json:"copies"` // rows that repeat another, unless equal rows are likely to be different patients
 }

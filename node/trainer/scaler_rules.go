@@ -125,7 +125,8 @@ func listColumns(labels []string) string {
 	return words.And(labels)
 }
 
-// byPatient returns the columns of all scalers with their groups in patients instead of rows. Release 0.15.0 took copies for patients.
+// byPatient returns the columns of all scalers with their groups in patients instead of rows. Copies count as patients unless
+// countsCopiesOnce is set.
 func (in scalerInputs) byPatient(l tableLayout, countsCopiesOnce bool) (columns []ownColumn) {
 	for _, fit := range in {
 		patients, distinctPatients := l.patientCounter(fit.Rows), l.patientCounter(fit.Rows-fit.Copies)

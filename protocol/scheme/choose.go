@@ -22,7 +22,7 @@ func Choose(t protocol.Thresholds, length, limit uint64, colluders int) (Choice,
 	return choose(t, length, limit, colluders, currentCosts)
 }
 
-// ChooseFirst chooses as release 0.1.0 does, for studies that must resume under the scheme with which they began.
+// ChooseFirst chooses by firstCosts. A training that release 0.1.0 or 0.2.0 has stored names no scheme, and must resume under that choice.
 func ChooseFirst(t protocol.Thresholds, length, limit uint64, colluders int) (Choice, error) {
 	return choose(t, length, limit, colluders, firstCosts)
 }
@@ -49,7 +49,7 @@ func choose(t protocol.Thresholds, length, limit uint64, colluders int, costs co
 		return masked, nil
 	}
 
-	// The decision uses costs, which may be those of an earlier release. The times that are displayed are always the current estimates.
+	// The decision uses costs, which may be firstCosts. The times that are displayed are always the current estimates.
 	s := shamir.estimate(t, length, limit, currentCosts)
 	m := masked.estimate(t, length, limit, currentCosts)
 	if shamirDiscount*shamir.estimate(t, length, limit, costs) <= masked.estimate(t, length, limit, costs) {
@@ -226,7 +226,7 @@ func Sent(t protocol.Thresholds, length uint64) float64 {
 }
 
 // Sliced reports whether to slice the rounds of scheme masked, and why. Slicing adds message delays, so it must save a fifth of the
-// time. The estimate uses the costs of release 0.1.0, which may run at other hospitals and must reach the same answer.
+// time. The estimate uses firstCosts, because a stored study does not record the answer, and must keep it.
 func Sliced(t protocol.Thresholds, length uint64, modulus uint32) (sliced bool, why string) {
 	whole := estimateSums(t, length, modulus, false, firstCosts)
 	slices := estimateSums(t, length, modulus, true, firstCosts)

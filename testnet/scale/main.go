@@ -7,7 +7,7 @@
 //	go run ./testnet/scale -nodes 100 -kill 10 ./hospital-node
 //	go run ./testnet/scale -nodes 16 ./hospital-node ./baseline
 //
-// It drives the nodes through their commands and API, so a baseline may be any release since 0.5.0. The exit code is 1 if a run fails, and
+// It drives the nodes through their commands and API, so a baseline may be another release. The exit code is 1 if a run fails, and
 // 2 for wrong arguments. A missed target is marked in the table.
 package main
 

@@ -260,7 +260,7 @@ class Answer:
         found, levels = report["predictions"], report.get("levels")
         if levels:
             found = [None if index is None else levels[int(index)] for index in found]
-        if len(found) != len(patients):  # an older node skips rows without values
+        if len(found) != len(patients):
             raise ConsiliumError(f"the node returned {len(found)} predictions for {len(patients)} rows: remove the rows without any value")
         bounds = {name: report[name] for name in ("bound.low", "bound.high") if name in report}
         for text in report.get("warnings", []) + _interpolation(found, bounds):

@@ -2,5 +2,5 @@
 
 RELEASE = "0.18.0"
 
-# Releases up to 0.5.0 gave their packages versions up to 1.1. The prefix lets pip see every later one as an upgrade.
+# Installed packages may have versions up to 1.1. The prefix lets pip see this one as an upgrade.
 PACKAGE = "2." + RELEASE

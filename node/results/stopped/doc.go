@@ -10,5 +10,5 @@
 // that is replaced stays among the results, and the record says so.
 //
 // A hospital that has withdrawn exchanges claims, but gets no salt, and neither receives nor sends a state. The claims travel on
-// streams of their own and not in notices, because releases up to 0.7.0 refuse a notice with an unknown field.
+// streams of their own, and not in notices.
 package stopped

@@ -134,7 +134,7 @@ func (d *Depositor) offerToAll(ctx context.Context, peers protocol.Set, b Bindin
 	for _, party := range peers.Parties() {
 		asking.Go(func() {
 			kept, err := offer(ctx, h, party, slices.Concat(d.study[:], b[:]))
-			// Releases up to 0.5.0 keep no bindings, and must not delay a study.
+			// A member without this protocol keeps no bindings, and must not delay a study.
 			if err != nil && !errors.Is(err, multistream.ErrNotSupported[libp2p.ID]{}) {
 				h.Logger.Debug("deposit the binding to the snapshot", "hospital", h.Name(party), "error", err)
 				return

@@ -2,7 +2,7 @@
 //
 // A hospital without an update abstains, and three rounds in a row with too few updates end a study. During an outage the hospital
 // therefore abstains only until a round has had no sum. Then it holds its answer back, and tries again. To the others it is a hospital
-// that still trains: their rounds may time out, but blame nobody, and so never end the study. That holds for earlier releases, too.
+// that still trains: their rounds may time out, but blame nobody, and so never end the study.
 package outage
 
 import (

@@ -1,6 +1,6 @@
 package programcheck
 
-// Finding is what the Python library reports from release 0.16.0 on. Its kind decides how it is treated, whatever its words are.
+// Finding is a result of the Python library's checks. Its kind decides how it is treated, whatever its words are.
 type Finding struct {
 	Kind  string `json:"kind"`  // differs, unverified, note or warning
 	Text  string `json:"text"`  // if it is unverified, the reason

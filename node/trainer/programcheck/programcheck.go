@@ -12,7 +12,7 @@ import (
 
 // Beginnings of findings.
 const (
-	// A member that still runs 0.9.0 knows no code, and would miss a void epsilon if these two were reworded.
+	// The packs of releases up to 0.9.0 have no code, so their void epsilon would be missed if these two were reworded.
 	MixedGradients = "One patient's gradient depends on the other rows of the hospital's table, "
 	MixedTests     = "One test patient's example depends on the other rows of the hospital's table, "
 
@@ -32,8 +32,8 @@ const (
 // defaultLoss is the packed form of the note that begins with unusedStep.
 const defaultLoss = "The program's training_step does not fit its batches, so a default loss trains the model in its place."
 
-// CodeMixesPatients ends a finding for which [MixesPatients] holds. It is part of the text, because nodes of earlier releases would
-// refuse a packed program with a further key.
+// CodeMixesPatients ends a finding for which [MixesPatients] holds. It is part of the text, since a pack stores its findings
+// as sentences.
 const CodeMixesPatients = " [mixes-patients]"
 
 // Sentence returns a finding without its code.

@@ -11,7 +11,7 @@ import (
 const flowerProject = "pyproject.toml"
 
 // needsFlowerProject reports whether a Flower client names a setting that only its pyproject.toml supplies. Packing that file in any other
-// case would change the study of a line that earlier releases have run.
+// case would make the study's hash depend on a file that the client does not need.
 func (r Request) needsFlowerProject() bool {
 	if !slices.Contains(r.Command, "consilium.flower") {
 		return false

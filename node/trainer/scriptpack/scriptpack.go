@@ -60,13 +60,13 @@ var missingFile = regexp.MustCompile(`(?i)NotFoundError|no such file|not found|d
 func LacksFile(output string) bool { return missingFile.MatchString(output) }
 
 // IsScript reports whether the program gets its data at a path and is packed with its modules. That holds with --reads, and if
-// consilium.fit gets the script's optimiser or epochs. Any other program is packed and rehearsed as in release 0.14.0.
+// consilium.fit gets the script's optimiser or epochs. Any other program gets its table from the node.
 func (r Request) IsScript() bool {
 	if len(r.Command) == 0 {
 		return false
 	}
 
-	// Release 0.15.0 took a parameter for an argument. Such a program keeps the pack that it got there, and thereby its study.
+	// A parameter such as epochs, of a definition or a lambda, counts too, unless the program can do without a pack.
 	s := readSource(r.Dir, r.Command)
 	return r.Reads != "" || s.loop == asArgument || s.loop == asParameter && !r.fitsClones(s)
 }

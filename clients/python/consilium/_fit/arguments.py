@@ -60,7 +60,7 @@ class Arguments:
 
     @property
     def replaces_loop(self) -> bool:
-        """Whether the call has any of a script's own objects. No release before 0.15.0 accepted one."""
+        """Whether the call has any of a script's own objects."""
         has_loader = any(isinstance(data, torch.utils.data.DataLoader) for data in (self.data, self.test))
         has_setting = any(value is not None for value in (self.optimizer, self.scheduler, self.epochs, self.max_grad_norm))
         return has_loader or has_setting or self.selects_model or loaders.is_full_batch(self.data)

@@ -8,7 +8,7 @@ class History(dict[str, list[float]]):
     """The joint test metrics by name, each with a value for every epoch that was run. It is NaN where the results have none.
 
     best_epoch is the epoch whose model was kept. It counts from 1, and 0 is the untrained model."""
-    best_epoch: Optional[int] = None  # a node before 0.16.0 does not say
+    best_epoch: Optional[int] = None  # None if the node does not say
 
     @classmethod
     def of(cls, frame: Optional[Mapping[str, Any]], metrics: Sequence[str]) -> "History":

@@ -24,7 +24,7 @@ ALL = (STANDARDISED_OUTCOME, *PROBABILITIES.values(), BATCH_HOOKS, EXACT_BATCH, 
 
 
 def request(study: Start, name: str) -> bool:
-    """Whether a correction applies. Request only one that makes a difference, since earlier releases refuse a program with any."""
+    """Whether a correction applies. Request only one that makes a difference, since each becomes part of the pack and of its study's hash."""
     noted.requested_corrections.append(name)
     return name in study.corrections
 

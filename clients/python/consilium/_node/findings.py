@@ -6,7 +6,7 @@ NOTE = "For the author: "
 
 
 class Finding(str):
-    """A whole sentence, as nodes before 0.16.0 expect it. parts are its kind and its own words, without the phrases that mark the kind."""
+    """A whole sentence. parts are its kind and its own words, without the phrases that mark the kind."""
     parts: dict[str, str]
 
     @classmethod

@@ -25,7 +25,7 @@ type dataAddReport struct {
 	Cut     time.Time `json:"cut"`     // when the snapshot that studies read was taken
 	New     bool      `json:"new"`     // just now
 	Changed int       `json:"changed"` // patients who are new, changed or deleted since the last snapshot
-	Waiting int       `json:"waiting"` // always 0; programs of earlier releases read it
+	Waiting int       `json:"waiting"` // always 0; --json never loses a field
 
 	Patients int      `json:"patients"`
 	Before   int      `json:"patients_before"`   // in the snapshot that this one replaces, or 0

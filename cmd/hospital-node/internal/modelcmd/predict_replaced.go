@@ -50,7 +50,7 @@ func (p *newPatients) readTolerantly(data []byte, m table.Mapping, model *fitted
 const farCutoffs = 2
 
 // markFarValues marks the numbers that a private network cuts off by far. Its dictionary has no ranges that would catch them. The models
-// of earlier releases keep the marks that scripts have seen, and only list such inputs in unmarkedFar.
+// of earlier revisions get no such marks, and only list such inputs in unmarkedFar.
 func (p *newPatients) markFarValues(model *fitted.Model) {
 	call, _ := nnetcall.Read(model.Question)
 	revision, _ := strconv.Atoi(call.Option("revision")) // 0 without the option

@@ -141,8 +141,8 @@ func (c *initialCheck) comparePinned(ctx context.Context) comparison {
 	return pinned.compare(ctx)
 }
 
-// blame refuses a model that depends on the data. A small one, which has Values, only gets a warning, because earlier releases have
-// packed it. Frozen values that travel never pass.
+// blame refuses a model that depends on the data. A small one, which has Values, only gets a warning. Frozen values that travel
+// never pass.
 func (c *initialCheck) blame(found comparison) error {
 	shared, frozen := differingTensors(found.whole, found.half)
 	finding := initialFromTable + initialIfRandom

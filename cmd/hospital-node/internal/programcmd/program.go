@@ -74,7 +74,7 @@ type CheckReport struct {
 
 	IsRandom bool     `json:"-"` // each launch makes another untrained model
 	Doubts   []string `json:"-"` // why a person has to read the pack before it is sent
-	Refusal  error    `json:"-"` // why a proposer must not send it, but may still get the study that release 0.15.0 has made of it
+	Refusal  error    `json:"-"` // why a proposer must not send it
 
 	measured map[string]float64 // the metrics that had a value
 }

@@ -42,7 +42,7 @@ func refuseStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repor
 		a.Printf("The model and the learning curve up to round %d are in %s.\n", listed.StoppedAfter, resultsIn(f.Home, listed))
 	}
 
-	// The no holds whatever becomes of this request, which a node of release 0.14.0 does not know.
+	// The no holds whatever becomes of this request.
 	isHeard := false
 	isUnheard := client.Do(ctx, "/studies/"+listed.Hash+"/heard", nil, &isHeard) == nil && !isHeard
 	if isUnheard {

@@ -1,8 +1,8 @@
 package adaptive
 
-// This file has the constants of revision 1, the arithmetic of release 0.12.0. With rare events or many inputs it shrinks a good model
+// This file has the constants of revision 1, which a call without that option gets. With rare events or many inputs it shrinks a good model
 // almost to a constant. It also misjudges rare levels, since it has no rowWeight, scoreUnit or tails. Its calls keep their bits, since
-// stored studies and members with that release still compute them.
+// stored studies were approved with them.
 
 func (f Fit) firstTuning() tuning {
 	return tuning{averaged: Steps / 2, clipShare: 0.5, scoresRidge: float64(f.ridge / 2)}
