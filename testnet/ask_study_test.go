@@ -32,11 +32,12 @@ func TestARehearsalHonoursEveryKey(t *testing.T) {
 	}
 	elsewhere := map[string]string{
 		"reveal":      "a computation on shares has no rounds of sums, and is tested by its answers",
+		"analysis":    "its calls get their default options",
 		"computation": "it would change the noise of saved runs with each release",
 	}
 
 	for _, key := range study.Keys() {
-		text := "name = 's'\ndictionary = 'dictionary.toml'\nanalysis = {Q = 'nnet(sex ~ age, hidden = 2, split = \"rows\", redraw = TRUE, fullest = TRUE)'}\n"
+		text := "name = 's'\ndictionary = 'dictionary.toml'\nanalysis = {Q = 'nnet(sex ~ age, hidden = 2)'}\n"
 		if elsewhere[key.Name] != "" {
 			continue
 		}

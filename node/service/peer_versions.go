@@ -88,11 +88,16 @@ func (x *peers) describeExclusion(p *proposal.Study) string {
 		version, node.Version)
 }
 
-// describeLeftOut names the hospitals that a running training leaves out because of their release, or returns "".
-func (x *peers) describeLeftOut(p *proposal.Study) string {
+// describeLeftOut names the hospitals that a running training leaves out because of their release, or returns "". The open round waits
+// for those that are awaited.
+func (x *peers) describeLeftOut(p *proposal.Study, awaited protocol.Set) string {
 	names, version := x.describeIncompatible(p)
 	if len(names) == 0 {
 		return ""
+	}
+	if x.incompatible(p).And(awaited).Len() > 0 { // the round has begun before the upgrade
+		return fmt.Sprintf("%s %s version %s of the program, which computes it differently. Install the same version everywhere.",
+			words.And(names), words.Plural(len(names), "runs", "run"), version)
 	}
 	return fmt.Sprintf("It goes on without %s, whose version %s of the program computes it differently.", words.And(names), version)
 }

@@ -16,6 +16,7 @@ import (
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
 	"consilium/node/trainer/outage"
+	"consilium/protocol"
 )
 
 // conditionOf returns the condition of a study that this hospital has approved, if it is running or should start. For any other it
@@ -174,7 +175,7 @@ func (s *Service) describeProgress(study *proposal.Study, c condition.Condition)
 	if known && len(c.Waiting) > 0 { // clients match "Round 12" and ", waiting for "
 		round += ", waiting for " + words.And(words.Names(s.hospital.Roster.Names(c.Waiting)))
 	}
-	text := strings.TrimSpace(round + ". " + s.peers.describeLeftOut(study))
+	text := strings.TrimSpace(round + ". " + s.peers.describeLeftOut(study, protocol.NewSet(c.Waiting...)))
 	if c.Health.IsStalled() {
 		text += " The study is stalled."
 		if len(s.attachments.MissingBlobs(study.Spec)) > 0 {

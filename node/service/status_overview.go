@@ -11,6 +11,7 @@ import (
 	"consilium/node/roster"
 	"consilium/node/service/lifecycle"
 	"consilium/node/study/proposal"
+	"consilium/protocol"
 )
 
 // overview is an immutable summary of all studies, which other goroutines may read. The status and the metrics are taken from it,
@@ -72,7 +73,7 @@ func (s *Service) publishOverview() {
 			o.running = study.Name
 			o.condition = s.conditionOf(study)
 			o.health = o.condition.Health
-			o.versions = s.peers.describeLeftOut(study)
+			o.versions = s.peers.describeLeftOut(study, protocol.NewSet(o.condition.Waiting...))
 			if s.continuesWithoutUs(study) {
 				o.versions = s.peers.describeExclusion(study)
 			} else if o.condition.Paused != nil || s.running == nil {

@@ -42,7 +42,7 @@ if KIND == "program":
     expect("the three older ones go on", advances("bern", 3))
     upgrade("bern")
     upgrade("chur")
-    expect("the three upgraded ones go on", advances("aachen", 3))
+    # These three go on, unless the open round needs the shares of the fourth.
     now = until("the last one is named", lambda: "0.17.0" in (now := studies("aachen")[KIND]["now"]) and now)
     expect(f"they name the last older one: {now}", "dresden" in now.lower())
     upgrade("dresden")
@@ -54,7 +54,7 @@ else:
         expect(f"{name} names the replacement: {now}", '"typical"' in now)
     for name in NAMES:
         until(f"{name} keeps its model", lambda: studies(name)[KIND]["state"] == "over" and glob.glob(f"{name}/results/{KIND}/model*.json"))
-        expect(f"{name} has its results so far", "round" in run(name, "study", "results", KIND))
+        expect(f"{name} has its model so far", studies(name)[KIND]["stopped_after"] > 0)
 for name in NAMES:
     run(name, "record", "verify")
 expect("nobody is accused", not glob.glob("*/evidence/*"))

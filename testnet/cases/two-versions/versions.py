@@ -46,7 +46,7 @@ for study in STUDIES:
 expect("status names them", names_older(run("chur", "status").replace("Install", "install")), run("chur", "status"))
 for name in OLDER:
     expect(f"{name} is told", "0.18.0" in run(name, "status"), run(name, "status"))
-    refused = [e for e in document(name, "record", "show")["events"] if e["kind"] == "refused"]
+    refused = [e for e in document(name, "record", "show")["events"] if "refus" in e["event"]]
     expect(f"{name} has refused nothing", not refused and "unknown key" not in open(f"{name}.log").read(), refused)
 
 propose("weaker", 'dictionary = "dictionary.toml"\n[analysis]\n"Net" = "nnet(readmitted ~ age)"\n', "aachen")
