@@ -25,8 +25,8 @@ printf '\0\0\0\0'
 cat >/dev/null
 `
 
-// Resuming, and recognising a repeated proposal, depend on the bytes of a study. Each line of the file has what release 0.9.0 has made
-// of a command line. To add a line, run the test with -update and with that release's binary in CONSILIUM_RECORD_WITH.
+// Resuming, and recognising a repeated proposal, depend on the bytes of a study. Each line of the file has a digest of what a command
+// line makes. To add a line, run the test with -update.
 func TestCommandLinesKeepTheirStudies(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()

@@ -9,11 +9,13 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/roster"
+	"consilium/node/service"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
 )
@@ -67,9 +69,12 @@ func TestATestnetResumesWithTheStudyOfItsRelease(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	w := upgradedTestnet(t, "ask-000000", "analysis.Q = 'nnet(readmitted ~ age, rounds = 2)'\n")
+	w := upgradedTestnet(t, "ask-000000", "privacy.epsilon = 3\nanalysis.Q = 'nnet(readmitted ~ age, rounds = 2)'\n")
 	p := w.startTestnet("")
-	w.latestStudy("testnet/aachen", 2) // beside the example
+	await.Until(t, "Aachen has the proposal", func() bool {
+		_, err := service.NewClient(filepath.Join(w.dir, "testnet", "aachen")).Look(t.Context(), "ask-000000")
+		return err == nil
+	})
 	p.stop()
 
 	p = w.startTestnet(threeTables + " --outcome readmitted")

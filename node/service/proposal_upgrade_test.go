@@ -25,8 +25,8 @@ func TestAfterAnUpgradeARequestReturnsItsStudyOrAsksForAgain(t *testing.T) {
 			}
 		}
 
-		written := text("old", "nnet(sex ~ age, rounds = 3)")
-		f.proposeUnchecked(0, request("selection = \"fullest\"\n"+written, false, false).Files)
+		written := text("old", "nnet(sex ~ age, rounds = 3, split = rows, redraw = TRUE, fullest = TRUE)")
+		f.proposeUnchecked(0, request("quorum = \"safe\"\nselection = \"fullest\"\n"+written, false, false).Files)
 		if shown := f.send(request(written, false, false)); !shown.Known {
 			t.Error("the file of an open study has started another")
 		}
