@@ -40,7 +40,7 @@ func TestARehearsalNamesANetworkThatAStudyAccepts(t *testing.T) {
 		{clinicTables(0), "., hidden = 20", "would refuse this network: the network has 121 weights", "., hidden = 7"},
 		{clinicTables(0), "., hidden = c(20, 3), test = 0", "A study would refuse", "., hidden = c(9, 3), test = 0"},
 		{rare, "., hidden = 20", "ASA class = III", ". - `ASA class`, hidden = 11"},
-		{rare, `., missing = "typical"`, "ASA class = III", `., missing = "typical", simplify = TRUE`},
+		{rare, `., missing = "typical"`, "ASA class = III", ". - `ASA class`, missing = \"typical\""},
 		{rare, "`ASA class` + log(crp)", "ASA class = III", "log(crp)"},
 		{rare, `., missing = "typical", simplify = TRUE`, "smaller model, about this one: ASA class = III counts as I", ""},
 		{clinicTables(0), `., missing = "typical", simplify = TRUE`, "", ""},
