@@ -9,9 +9,6 @@ import (
 // MaxMessage limits an encoded message, so that it fits into a gossip message.
 const MaxMessage = 224 << 10
 
-// ShortMessage is a lower limit than MaxMessage. As Config.Longest it keeps inline content within that size.
-const ShortMessage = 64 << 10
-
 // Message is a payload that a hospital has signed for one slot of one round.
 type Message struct {
 	Round       uint64

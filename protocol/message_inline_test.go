@@ -7,6 +7,8 @@ import (
 	"consilium/internal/test/require"
 )
 
+const shortMessage = 64 << 10
+
 // TestSmallContentIsInlined: updates of ten thousand values travel inside messages, without a request. Hospitals
 // that use shorter messages get the same sum.
 func TestSmallContentIsInlined(t *testing.T) {
@@ -16,7 +18,7 @@ func TestSmallContentIsInlined(t *testing.T) {
 	shamir.Length = length
 	for _, d := range []Description{shamir, masked} {
 		for name, longest := range map[string][]int{
-			"long": {0, 0, 0, 0}, "short": {ShortMessage, ShortMessage, ShortMessage, ShortMessage}, "both": {0, 1, ShortMessage, 0},
+			"long": {0, 0, 0, 0}, "short": {shortMessage, shortMessage, shortMessage, shortMessage}, "both": {0, 1, shortMessage, 0},
 		} {
 			w := newWorldOf(t, d)
 			for i, most := range longest {
@@ -28,7 +30,7 @@ func TestSmallContentIsInlined(t *testing.T) {
 			asked := false
 			for ; len(w.sent) > 0; w.fetch() {
 				for _, m := range w.sent {
-					if most := max(longest[m.From-1], ShortMessage); longest[m.From-1] > 0 && m.Size() > most {
+					if most := max(longest[m.From-1], shortMessage); longest[m.From-1] > 0 && m.Size() > most {
 						t.Errorf("%s, %s: hospital %d sends %d bytes, at most %d", d.Scheme, name, m.From, m.Size(), most)
 					}
 				}

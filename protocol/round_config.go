@@ -55,10 +55,6 @@ type Config struct {
 	// StepOpened says that this hospital has already sent an opening of the step that the round attempts. It then sends none, except
 	// the one that this round's log holds.
 	StepOpened bool
-	// Expected has no effect.
-	//
-	// Deprecated: rounds send no pledges.
-	Expected Set
 	// MinRate is the slowest line that the round waits for, in bytes a tick. While downloads advance (Ticked.Progress), a deadline
 	// for content is extended by up to the time that the content takes at this rate. With 0 all deadlines are fixed.
 	MinRate uint64

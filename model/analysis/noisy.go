@@ -7,7 +7,6 @@ import (
 	"consilium/model/analysis/internal/dp"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/rcall"
-	"consilium/model/formula"
 	"consilium/model/privacy"
 	"consilium/model/table"
 )
@@ -55,23 +54,15 @@ func (q *Question) bounded() (dp.Mechanism, error) {
 // Hidden describes one question's part of a noisy sum. A node adds up the lengths of the parts to size the round, and their costs to
 // charge the privacy budget. It draws the noise itself, for the whole sum.
 type Hidden struct {
-	Question string // its text and definitions, and not how a study calls it
-	Known    Known  // before this sum
-	Length   int
-	Cost     float64 // ρ of this sum
+	Length int
+	Cost   float64 // ρ of this sum
 }
 
 // Next lists the parts of the coming sum. There are none when all answers are known.
 func (n *Noisy) Next(known Known) (parts []Hidden) {
 	for i, own := range n.questions.parts(known) {
-		q := n.questions[i]
 		if s := n.sum(i, own); s != nil {
-			parts = append(parts, Hidden{
-				Question: fmt.Sprintf("%s, ρ = %g, %d of %d", q.canonical(), n.cost(), n.Certain, n.Hospitals),
-				Known:    Known(own),
-				Length:   s.Length,
-				Cost:     n.cost() * s.Share,
-			})
+			parts = append(parts, Hidden{Length: s.Length, Cost: n.cost() * s.Share})
 		}
 	}
 	return parts
@@ -137,23 +128,6 @@ func (n *Noisy) cost() float64 { return n.Cost / float64(len(n.questions)) }
 // so this scale sets the privacy cost of the sum.
 func (n *Noisy) bound(s *dp.BoundedSum) int64 {
 	return max(1, privacy.Bound(float64(n.cost()*s.Share), n.Certain))
-}
-
-// canonical returns the question's text with its definitions.
-func (q *Question) canonical() string {
-	text := q.Text
-	if e, err := formula.Parse(text); err == nil {
-		text = e.String()
-	}
-
-	definitions, err := q.context.Dictionary.Only(q.Variables()).MarshalJSON()
-	if err != nil { // a dictionary that was read can be written
-		panic("analysis: " + err.Error())
-	}
-	if q.context.Population != nil {
-		text += " of " + q.context.Population.String()
-	}
-	return text + " with " + string(definitions)
 }
 
 // Add returns this hospital's part of the coming sum, exact and without noise.

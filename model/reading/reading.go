@@ -28,12 +28,6 @@ type Options struct {
 	LeavesMargin bool
 	// WithoutRanges tells a draft to keep only names, kinds and common levels, for a network with adaptive = TRUE.
 	WithoutRanges bool
-	// AsRelease0120 pairs columns and drafts tiny numbers as releases up to 0.12.0 did, and asks for no decision on limits and codings. It
-	// is for their saved runs and testnets, and for the studies that they began.
-	AsRelease0120 bool
-	// AsRelease0130 reads and drafts a table as releases up to 0.13.0 did, and asks for no decision that was added since. It is for their
-	// saved runs and testnets, and for the studies that they began.
-	AsRelease0130 bool
 	// Refuses tells a draft which columns must leave no trace in it. It may be nil.
 	Refuses func(header string) bool
 	// KeepsSpelling tells a draft to name variables exactly as their columns, where formulas allow that.

@@ -46,16 +46,6 @@ func (s *Study) DocumentTitles() (titles []string) {
 	return titles
 }
 
-// Keys returns the keys that the study sets.
-func (f Foreword) Keys() (keys []string) {
-	for field, value := range reflect.ValueOf(f).Fields() {
-		if !value.IsZero() {
-			keys = append(keys, keyOf(field))
-		}
-	}
-	return keys
-}
-
 // keyOf returns the key of a field in the file.
 func keyOf(field reflect.StructField) string {
 	key, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
@@ -73,13 +63,14 @@ func (s *Study) checkMetadata() error {
 	// texts checks every string field of a struct. table is the TOML table in which its keys stand.
 	texts := func(of any, table ...string) (err error) {
 		for field, value := range reflect.ValueOf(of).Fields() {
-			if text, is := value.Interface().(string); is {
-				err = errors.Join(err, at(CheckLine(keyOf(field), text), append(table, keyOf(field))...))
+			if value.Kind() == reflect.String {
+				err = errors.Join(err, at(CheckLine(keyOf(field), value.String()), append(table, keyOf(field))...))
 			}
 		}
 		return err
 	}
-	err := texts(s.Foreword)
+	err := texts(Study{Title: s.Title, LegalBasis: s.LegalBasis, Best: s.Best, Start: s.Start, Quorum: s.Quorum, Selection: s.Selection,
+		Stopping: s.Stopping})
 	if s.Contact != nil {
 		err = errors.Join(err, texts(*s.Contact, "contact"))
 	}

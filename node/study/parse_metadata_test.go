@@ -30,8 +30,8 @@ func TestMetadataIsValidated(t *testing.T) {
 	if s.Called() != "Readmission within 30 days" || !slices.Equal(s.DocumentTitles(), []string{"Study protocol", "Ethics vote"}) {
 		t.Errorf("%q with %q", s.Called(), s.DocumentTitles())
 	}
-	if keys := s.Foreword.Keys(); len(keys) != 4 || len(s.Lacks()) != 0 {
-		t.Errorf("it has %v and lacks %v", keys, s.Lacks())
+	if len(s.Lacks()) != 0 {
+		t.Errorf("it lacks %v", s.Lacks())
 	}
 	for old, wrong := range map[string][2]string{
 		`title = "Readmission`: {"title = \"Read\\u202Emission", "line 2: title must be one printable line"},

@@ -1,5 +1,5 @@
 """Steps that keep state, and losses that only some batches show to be no mean. node/trainer compares whole trainings with PyTorch's."""
-import re, unittest
+import unittest
 
 from test_fit import X
 from test_scripts import LINE, SGD, script

@@ -1,5 +1,5 @@
 """Finds the modules of a loss, and their parameters, such as a learnt variance, the centres of ArcFace or the transitions of a CRF."""
-import functools, hashlib, inspect, types
+import functools, inspect, types
 from collections.abc import Iterable, Iterator
 from typing import Any
 
