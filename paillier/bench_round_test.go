@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/paillier"
 	"consilium/paillier/internal/kernel"
-	"consilium/testnet/processor"
 )
 
 // post is a hospital's message: ciphertexts or partial decryptions, and a proof.

@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/paillier"
 	"consilium/paillier/internal/kernel"
 	"consilium/paillier/testkey"
-	"consilium/testnet/processor"
 )
 
 // Benchmarks work on batches of eight on one thread. ns/op is the processor time of one ciphertext in the fastest batch, since a

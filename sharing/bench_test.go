@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
-	"consilium/testnet/processor"
 )
 
 // perValue starts to measure. The returned function reports the processor time for each value, so other work on the machine does

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/node/study"
-	"consilium/testnet/processor"
 	"consilium/testnet/rig"
 )
 

@@ -7,11 +7,11 @@ import (
 	"runtime"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/carry"
 	"consilium/model/table"
-	"consilium/testnet/processor"
 )
 
 // large is a hospital's table of so many rows and 50 columns: 46 numbers x1, x2, … of which some decide

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"consilium/testnet/processor"
+	"consilium/internal/base/processor"
 )
 
 // TestTimeIsLinearInQuestions compares processor times, with room for their scatter: 16 times the questions would take 256 times as long

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"consilium/testnet/processor"
+	"consilium/internal/base/processor"
 )
 
 // export invents a table of 50 columns: 30 numbers with decimals, 10 whole, 5 categories, 5 dates.

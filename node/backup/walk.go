@@ -12,7 +12,7 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/node/invitation/wishes"
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 )
 
 // authorizedKeys lists the people who may ask over ssh. It is the only hidden file that a backup includes.

@@ -13,10 +13,10 @@ import (
 
 	"consilium/internal/test/require"
 
+	"consilium/internal/base/processor"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
-	"consilium/testnet/processor"
 )
 
 // BenchmarkRound is a whole round of real nodes in one process on loopback: TLS,

@@ -13,13 +13,13 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/processor"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/simhost"
 	"consilium/node/trainer/quantise"
 	"consilium/protocol"
-	"consilium/testnet/processor"
 )
 
 // scenario is one round of a program's sum among real nodes, in virtual time and with the default settings. Lines have 100 Mbit/s

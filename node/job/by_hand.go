@@ -9,9 +9,9 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/store"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/newstudy"
-	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

@@ -14,9 +14,9 @@ import (
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/results"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/catalogue"
-	"consilium/node/study/studyfiles"
 )
 
 // storeAnswersOf is the step of [StoreAnswers].

@@ -20,8 +20,8 @@ import (
 	"consilium/node/job"
 	"consilium/node/results"
 	"consilium/node/store"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/catalogue"
-	"consilium/node/study/studyfiles"
 )
 
 const archives = "../../testnet/promises/data"

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
@@ -23,7 +24,6 @@ import (
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
-	"consilium/testnet/processor"
 )
 
 // BenchmarkPages measures the processor time of a page at a hospital with many finished studies, of 30 rounds each.

@@ -10,10 +10,10 @@ import (
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/record"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/node/trainer/reads"
 )
 

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/model/table"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
-	"consilium/testnet/processor"
 )
 
 // wide is a table of 180,000 patients and 20 columns, and a study that asks about all of these.

@@ -14,8 +14,8 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/job"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/node/tables/snapshot"
 )
 

@@ -9,11 +9,11 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/test/require"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/blob"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/node/trainer/reads"
 	"consilium/protocol"
 )

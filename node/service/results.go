@@ -19,9 +19,9 @@ import (
 	"consilium/node/migrate"
 	"consilium/node/results/resultdir"
 	"consilium/node/roster"
+	"consilium/node/store/studyfiles"
 	"consilium/node/streams"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

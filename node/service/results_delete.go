@@ -13,10 +13,10 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/record"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

@@ -12,8 +12,8 @@ import (
 	"consilium/node/results"
 	"consilium/node/results/resultdir"
 	"consilium/node/service/attachments"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/node/trainer"
 	"consilium/node/trainer/lastrun"
 )

@@ -17,7 +17,7 @@ import (
 	"consilium/node/nodetest"
 	"consilium/node/record"
 	"consilium/node/service/lifecycle"
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 )
 
 // finished runs a small study among three hospitals, and returns the first one's folder of results.

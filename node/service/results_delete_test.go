@@ -13,9 +13,9 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/record"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/documents"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 )
 
 func (f *federation) delete(i int, name string, confirmed bool) (d studyfiles.Deletion, err error) {

@@ -15,8 +15,8 @@ import (
 	"consilium/node/results/stopped"
 	"consilium/node/results/training"
 	"consilium/node/roster"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 )
 
 // resultFolders writes the folders under results/. Its methods run outside the main loop.

@@ -9,8 +9,8 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node/results/resultdir"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 )
 
 // People may have used the model of a stopped training, so its results are copied before another hospital's model takes their place.

@@ -12,9 +12,9 @@ import (
 	"consilium/model/curve"
 	"consilium/node/job"
 	"consilium/node/rounds"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/node/trainer/lastrun"
 	"consilium/protocol"
 )

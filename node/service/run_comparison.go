@@ -9,8 +9,8 @@ import (
 	"consilium/model/curve"
 	"consilium/node/job"
 	"consilium/node/rounds"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 )
 
 // A network's results compare it with a baseline that has learned from this hospital's patients alone. That trains beside the rounds, and

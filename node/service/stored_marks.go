@@ -3,8 +3,8 @@ package service
 import (
 	"strings"
 
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 )
 
 // This file reads the marks of deletions and the withdrawals that earlier releases have stored.

@@ -11,7 +11,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node/record"
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 )
 
 // removedSuffix marks the folder of a snapshot that is being deleted, so that a crash leaves no half of one under its hash.

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/paillier/internal/kernel"
 	"consilium/paillier/testkey"
-	"consilium/testnet/processor"
 )
 
 // batch is how many numbers a kernel gets at once.

@@ -3,7 +3,7 @@ package scheme
 import (
 	"testing"
 
-	"consilium/testnet/processor"
+	"consilium/internal/base/processor"
 )
 
 // processorTime reports, when what it returns is called, how much processor time

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
-	"consilium/testnet/processor"
 )
 
 // BenchmarkWork is what one hospital computes in a round with everybody there, its

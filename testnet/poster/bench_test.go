@@ -5,11 +5,11 @@ import (
 	"log/slog"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/protocol/interactive"
 	"consilium/protocol/spdz"
-	"consilium/testnet/processor"
 )
 
 // BenchmarkSharesEpoch runs one epoch of training on shares of 768 × 8 invented rows, in batches of 32. Three hospitals run in

@@ -9,11 +9,11 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"consilium/internal/base/processor"
 	"consilium/protocol/interactive"
 	"consilium/protocol/spdz"
 	"consilium/testnet"
 	"consilium/testnet/poster/garbled"
-	"consilium/testnet/processor"
 )
 
 // This file computes `reproduce garbled`: one private prediction by a garbled circuit and on secret shares, with the cost of each.

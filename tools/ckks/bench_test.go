@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/testnet/processor"
+	"consilium/internal/base/processor"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"consilium/internal/base/panics"
 	"consilium/node"
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 )
 
 // ending is the state of the clean-up. It is not stored, so every start of the node checks each study once.

@@ -5,11 +5,11 @@ import (
 	"fmt"
 
 	"consilium/node"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/defaults"
 	"consilium/node/study/newstudy"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 )
 
 // A repeated request returns its stored study, whatever has happened to tables or members since. A proposer cannot see the other

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 )
 
 func write(t *testing.T, dir, name, text string) {

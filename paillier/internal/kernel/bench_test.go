@@ -7,8 +7,8 @@ import (
 	"runtime"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
-	"consilium/testnet/processor"
 )
 
 // BenchmarkFixedBase measures encryption with the table of one number, 1024-bit exponents and every window. It runs on one

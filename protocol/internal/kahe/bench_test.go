@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
-	"consilium/testnet/processor"
 )
 
 // BenchmarkCipher measures the processor time for one value of 32 bits, in a sum of four vectors of a million.

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz"
-	"consilium/testnet/processor"
 )
 
 // measured runs code for two parties, with all preparations. It reports the processor time of both, the bytes of one and the

@@ -4,12 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol/protocoltest/interactivetest"
 	"consilium/protocol/spdz/questions"
-	"consilium/testnet/processor"
 )
 
 // BenchmarkFit runs whole fits of four hospitals, or of two with the same patients, in one goroutine. It measures the processor

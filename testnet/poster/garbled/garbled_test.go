@@ -7,10 +7,10 @@ import (
 
 	"github.com/gtank/ristretto255"
 
+	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/protocol/interactive"
 	"consilium/protocol/protocoltest/interactivetest"
-	"consilium/testnet/processor"
 )
 
 // ask runs one prediction, and returns the answer and its cost.

@@ -27,8 +27,8 @@ import (
 	"consilium/node/rounds"
 	"consilium/node/scryptcost"
 	"consilium/node/service"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/node/tables"
 	"consilium/protocol"
 )

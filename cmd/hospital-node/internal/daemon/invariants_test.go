@@ -19,9 +19,9 @@ import (
 	"consilium/node/record"
 	"consilium/node/results/resultdir"
 	"consilium/node/service"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

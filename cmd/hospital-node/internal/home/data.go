@@ -10,7 +10,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/store"
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 	"consilium/node/tables"
 )
 

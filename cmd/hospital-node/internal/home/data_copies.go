@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 )
 
 // eraseCopies erases the copies of patients' data that studies have left outside the snapshots that are about to be removed. With All

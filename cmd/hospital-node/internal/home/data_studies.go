@@ -12,9 +12,9 @@ import (
 	"consilium/node/record/outline"
 	"consilium/node/roster/removal"
 	"consilium/node/service"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/protocol"
 )
 

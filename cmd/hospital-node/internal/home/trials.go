@@ -8,8 +8,8 @@ import (
 
 	"consilium/node/ipc"
 	"consilium/node/service"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/study/studyfiles"
 	"consilium/node/tables"
 )
 

@@ -20,7 +20,7 @@ import (
 	"consilium/node/migrate"
 	"consilium/node/roster"
 	"consilium/node/store"
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/withdrawal"
 	"consilium/node/tables/snapshot"
 )

@@ -17,6 +17,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/cmd/hospital-node/internal/membercmd"
 	"consilium/internal/base/headroom"
+	"consilium/internal/base/processor"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/budget"
@@ -31,7 +32,6 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/spdz/learning"
 	"consilium/testnet"
-	"consilium/testnet/processor"
 )
 
 type runFlags struct {

@@ -14,7 +14,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
 	"consilium/node/service"
-	"consilium/node/study/studyfiles"
+	"consilium/node/store/studyfiles"
 )
 
 type studyDeleteFlags struct {

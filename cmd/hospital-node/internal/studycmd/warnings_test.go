@@ -9,8 +9,8 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/catalogue"
-	"consilium/node/study/studyfiles"
 )
 
 func TestPeopleReadWhatAnApprovalOrADeletionPutsAtRisk(t *testing.T) {
