@@ -16,11 +16,10 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/node/disk"
 	"consilium/node/health"
 	"consilium/node/identity"
 	"consilium/node/roster"
-	"consilium/node/store/evidence"
+	"consilium/node/store"
 	"consilium/protocol"
 )
 
@@ -38,7 +37,7 @@ type warnings struct {
 // isNew reports whether a warning has to be logged. The one about the disk has a figure that keeps changing, so it is logged once,
 // until the disk has recovered.
 func (w *warnings) isNew(text string) bool {
-	if !strings.HasPrefix(text, disk.Prefix) {
+	if !strings.HasPrefix(text, diskPrefix) {
 		return !slices.Contains(w.all, text)
 	}
 	logged := w.lowDisk
@@ -60,9 +59,9 @@ func (h *Hospital) Warnings() []string {
 	if now := time.Now(); now.Sub(h.warnings.at) >= warningsInterval {
 		h.warnings.at = now
 		h.warnings.ofHome = CheckHome(h.Home, h.Roster, h.Self)
-		if h.warnings.lowDisk && disk.HasRecovered(h.Home) {
+		if h.warnings.lowDisk && diskHasRecovered(h.Home) {
 			h.warnings.lowDisk = false
-			h.Logger.Info(disk.Prefix + h.Home + " has room again")
+			h.Logger.Info(diskPrefix + h.Home + " has room again")
 		}
 	}
 
@@ -87,12 +86,12 @@ func CheckHome(home string, r *roster.Roster, self protocol.Party) []string {
 	}
 	add(keyPermissionWarning(home))
 	add(ownershipWarning(home))
-	add(disk.Warning(home))
+	add(DiskWarning(home))
 	add(health.CopyWarning(home))
 	if settings, err := ReadSettings(home); err == nil && self != 0 {
 		add(AddressWarning(home, settings, r, self))
 	}
-	return append(all, evidence.Warnings(home)...)
+	return append(all, store.EvidenceWarnings(home)...)
 }
 
 // keyPermissionWarning warns if other accounts have access to the identity key or the Paillier share.
@@ -177,18 +176,18 @@ func accountOf(uid uint32) string {
 
 // Disk returns the free bytes and inodes of a home's file system. counted is false if it has no fixed number of inodes.
 func Disk(home string) (free, inodes uint64, counted bool, err error) {
-	space, err := disk.Stat(home)
+	space, err := statDisk(home)
 	return space.Bytes, space.Inodes, space.CountsInodes, err
 }
 
 // withDiskWarning replaces the warning about the disk, or adds it.
 func withDiskWarning(warnings []string, now string) []string {
-	return append(slices.DeleteFunc(warnings, func(w string) bool { return strings.HasPrefix(w, disk.Prefix) }), now)
+	return append(slices.DeleteFunc(warnings, func(w string) bool { return strings.HasPrefix(w, diskPrefix) }), now)
 }
 
 // NoRoom diagnoses an error that comes from a full or read-only disk. It returns "" for any other error. For a minute after such a
 // diagnosis the warnings and the metrics show a full disk, even if the file system reports room, as it does under a quota.
-func NoRoom(home string, err error) string { return disk.Diagnose(home, err) }
+func NoRoom(home string, err error) string { return diagnoseDisk(home, err) }
 
 // CanWrite writes and removes a test file in a home, and explains a failure.
 func CanWrite(home string) error {

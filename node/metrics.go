@@ -17,7 +17,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"consilium/node/backup"
-	"consilium/node/disk"
 	"consilium/node/health"
 	"consilium/protocol"
 )
@@ -221,7 +220,7 @@ func (c collector) Collect(all chan<- prometheus.Metric) {
 		gauge(awaitedMetric, 1, name, string(reason))
 	}
 
-	if space, err := disk.Usable(h.Home); err == nil {
+	if space, err := usableSpace(h.Home); err == nil {
 		gauge(freeBytesMetric, float64(space.Bytes))
 		if space.CountsInodes {
 			gauge(freeInodesMetric, float64(space.Inodes))

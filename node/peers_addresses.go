@@ -20,7 +20,6 @@ import (
 	"consilium/node/frame"
 	"consilium/node/identity"
 	"consilium/node/roster"
-	"consilium/node/roster/addrbook"
 	"consilium/node/streams"
 	"consilium/protocol"
 )
@@ -53,7 +52,7 @@ func KeepMove(home string, r *roster.Roster, addresses []string) error {
 
 	// The move with the highest number counts. Numbering by the clock keeps that order even if the home has lost its last move.
 	number := uint64(time.Now().UnixMilli())
-	if last, err := addrbook.Read(home, r, p); err != nil {
+	if last, err := roster.ReadMove(home, r, p); err != nil {
 		return err
 	} else if last != nil { // the clock may have gone back
 		number = max(number, last.Number+1)
@@ -63,12 +62,12 @@ func KeepMove(home string, r *roster.Roster, addresses []string) error {
 	if err != nil {
 		return err
 	}
-	return addrbook.Write(home, r.Name(p), m)
+	return roster.WriteMove(home, r.Name(p), m)
 }
 
 // AddressesIn returns a member's current addresses as a home knows them: those of its latest move, or else those of the roster.
 func AddressesIn(home string, r *roster.Roster, p protocol.Party) ([]string, error) {
-	return addrbook.Addresses(home, r, p)
+	return roster.LatestAddresses(home, r, p)
 }
 
 // loadMoves reads the moves in the home.
@@ -76,7 +75,7 @@ func (h *Hospital) loadMoves() error {
 	h.moves.latest = make([]*roster.Move, h.Parties()+1)
 	h.moves.modified = make([]time.Time, h.Parties()+1)
 	for p := range h.Parties() {
-		m, err := addrbook.Read(h.Home, h.Roster, protocol.Party(p+1))
+		m, err := roster.ReadMove(h.Home, h.Roster, protocol.Party(p+1))
 		if err != nil {
 			return err
 		}
@@ -188,15 +187,15 @@ func (h *Hospital) receiveMoves(s network.Stream, from protocol.Party) error {
 func (h *Hospital) applyMove(p protocol.Party, m *roster.Move) (isNew bool, err error) {
 	h.moves.Lock()
 	defer h.moves.Unlock()
-	if !addrbook.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
+	if !roster.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
 		return false, nil
 	}
 	// A newer move may have been pasted since the last reload. A damaged file is replaced.
-	if pasted, err := addrbook.Read(h.Home, h.Roster, p); err == nil && pasted != nil && pasted.Number > m.Number {
+	if pasted, err := roster.ReadMove(h.Home, h.Roster, p); err == nil && pasted != nil && pasted.Number > m.Number {
 		return false, nil
 	}
 
-	if err := addrbook.Write(h.Home, h.Name(p), m); err != nil {
+	if err := roster.WriteMove(h.Home, h.Name(p), m); err != nil {
 		return false, err
 	}
 	h.moves.latest[p] = m
@@ -241,20 +240,20 @@ func (h *Hospital) reloadMoves() {
 
 // reloadMove adopts and returns the move in a member's file if it is newer than the known one, and otherwise returns nil.
 func (h *Hospital) reloadMove(p protocol.Party) *roster.Move {
-	info, err := os.Stat(addrbook.File(h.Home, h.Name(p)))
+	info, err := os.Stat(roster.MoveFile(h.Home, h.Name(p)))
 	if err != nil || info.ModTime().Equal(h.moves.modified[p]) {
 		return nil
 	}
 	h.moves.modified[p] = info.ModTime()
 
-	m, err := addrbook.Read(h.Home, h.Roster, p)
+	m, err := roster.ReadMove(h.Home, h.Roster, p)
 	if err != nil || m == nil {
 		return nil
 	}
 
 	h.moves.Lock()
 	defer h.moves.Unlock()
-	if !addrbook.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
+	if !roster.Supersedes(h.Roster, p, m, h.moves.latest[p]) {
 		return nil
 	}
 	h.moves.latest[p] = m

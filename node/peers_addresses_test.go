@@ -16,7 +16,6 @@ import (
 	"consilium/node/frame"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
-	"consilium/node/roster/addrbook"
 )
 
 // TestAddressAnnouncementsAreForwarded: hospital 1 learns the address of each other hospital, and passes it on. The others can then connect
@@ -108,7 +107,7 @@ func TestPastedAnnouncementOutlivesAnOlderOne(t *testing.T) {
 
 		s, err := second.NewStream(t.Context(), 1, "/consilium/addresses/1")
 		require.NoError(t, err)
-		require.NoError(t, addrbook.Write(first.Home, first.Name(3), pasted))
+		require.NoError(t, roster.WriteMove(first.Home, first.Name(3), pasted))
 		require.NoError(t, frame.Write(s, list))
 		_ = s.Close() // it fails if the other side has closed first
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"consilium/node/roster"
-	"consilium/node/roster/addrbook"
 	"consilium/protocol"
 )
 
@@ -12,21 +11,21 @@ import (
 // AcceptAnnouncement. The line is not secret. Moves normally spread over connections (peers_addresses.go), which fails for a member
 // that accepts none and knows only addresses that are out of date.
 func Announcement(home string, r *roster.Roster, p protocol.Party) (string, error) {
-	m, err := addrbook.Read(home, r, p)
+	m, err := roster.ReadMove(home, r, p)
 	if err != nil {
 		return "", err
 	}
 	if m == nil {
 		return "", fmt.Errorf("%s has announced no address other than the roster's", r.Name(p))
 	}
-	return addrbook.Line(m)
+	return roster.MoveLine(m)
 }
 
 // AcceptAnnouncement verifies a pasted Announcement as it would one from the network, saves it in the home, and returns the member
 // that has moved. A running node notices the file, dials the new address and tells the others. Accepting a line twice is no error,
 // but one that a later announcement or roster has replaced is.
 func AcceptAnnouncement(home string, r *roster.Roster, line string) (protocol.Party, error) {
-	m, err := addrbook.ParseLine(line)
+	m, err := roster.ParseMoveLine(line)
 	if err != nil {
 		return 0, err
 	}
@@ -34,14 +33,14 @@ func AcceptAnnouncement(home string, r *roster.Roster, line string) (protocol.Pa
 	if err != nil {
 		return 0, fmt.Errorf("this announcement is refused: %w", err)
 	}
-	known, err := addrbook.Read(home, r, p)
+	known, err := roster.ReadMove(home, r, p)
 	if err != nil {
 		return 0, err
 	}
 
 	switch {
-	case addrbook.Supersedes(r, p, m, known):
-		return p, addrbook.Write(home, r.Name(p), m)
+	case roster.Supersedes(r, p, m, known):
+		return p, roster.WriteMove(home, r.Name(p), m)
 	case known != nil && known.Signature == m.Signature:
 		return p, nil
 	}

@@ -10,7 +10,6 @@ import (
 	"consilium/node"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
-	"consilium/node/roster/addrbook"
 )
 
 // TestPastedAnnouncementIsVerified: a pasted line passes the checks of an announcement from the network, and a refused one changes
@@ -28,7 +27,7 @@ func TestPastedAnnouncementIsVerified(t *testing.T) {
 		if change != nil {
 			change(m)
 		}
-		text, err := addrbook.Line(m)
+		text, err := roster.MoveLine(m)
 		require.NoError(t, err)
 		return text
 	}
@@ -42,7 +41,7 @@ func TestPastedAnnouncementIsVerified(t *testing.T) {
 			t.Fatalf("hospital %d has moved to %v", moved, known)
 		}
 	}
-	saved, err := os.ReadFile(addrbook.File(home, "h1"))
+	saved, err := os.ReadFile(roster.MoveFile(home, "h1"))
 	require.NoError(t, err)
 
 	earlier := *f.Roster // in which h1 had another address
@@ -66,7 +65,7 @@ func TestPastedAnnouncementIsVerified(t *testing.T) {
 			t.Errorf("%s: %v, want an error with %q", c.name, err, c.want)
 		}
 	}
-	if now, _ := os.ReadFile(addrbook.File(home, "h1")); !slices.Equal(now, saved) {
+	if now, _ := os.ReadFile(roster.MoveFile(home, "h1")); !slices.Equal(now, saved) {
 		t.Error("a refused line has changed the home")
 	}
 }

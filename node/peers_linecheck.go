@@ -11,7 +11,6 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/proto"
 	"github.com/quic-go/quic-go"
 
-	"consilium/node/linecheck"
 	"consilium/node/streams"
 	"consilium/protocol"
 )
@@ -52,7 +51,7 @@ type lineCheck struct {
 	wanted bool
 	due    time.Time
 	pause  time.Duration
-	stalls int // consecutive verdicts of linecheck.Stalled
+	stalls int // consecutive verdicts of lineStalled
 }
 
 // start registers the handlers, and checks connections until the hospital is closed.
@@ -135,21 +134,21 @@ func (l *lineChecker) takeDue() (due []lineID) {
 }
 
 // record schedules the next check of a line.
-func (l *lineChecker) record(id lineID, verdict linecheck.Verdict) {
+func (l *lineChecker) record(id lineID, verdict lineVerdict) {
 	h := l.hospital
 	// A stalled TCP connection also holds up the pings, and so is left to the failureDetector.
-	stalled := verdict == linecheck.Stalled && !id.bulk && h.bulk.quicConn(id.party) != nil
+	stalled := verdict == lineStalled && !id.bulk && h.bulk.quicConn(id.party) != nil
 
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	c := l.checks[id]
-	if verdict == linecheck.Healthy || verdict == linecheck.Impaired {
+	if verdict == lineHealthy || verdict == lineImpaired {
 		c.pause = 0
 	}
 	c.pause = min(max(2*c.pause, minCheckPause), maxCheckPause)
 	c.due = time.Now().Add(h.Every(c.pause))
 
-	if verdict == linecheck.Overloaded { // nothing was learnt
+	if verdict == lineOverloaded { // nothing was learnt
 		c.wanted = true
 		return
 	}
@@ -177,23 +176,23 @@ func (l *lineChecker) stalled() (set protocol.Set) {
 }
 
 // check judges a line, and leaves its transport if another is much faster.
-func (l *lineChecker) check(id lineID) linecheck.Verdict {
+func (l *lineChecker) check(id lineID) lineVerdict {
 	h := l.hospital
 	suspect, kind, found := l.suspect(id)
 	if !found {
-		return linecheck.Healthy
+		return lineHealthy
 	}
 
 	var other *alternative
-	verdict, rate := linecheck.Judge(h.ctx, suspect, func() (linecheck.Line, bool) {
+	verdict, rate := judgeLine(h.ctx, suspect, func() (probedLine, bool) {
 		if other = h.alternativeTo(id.party, kind); other == nil {
-			return linecheck.Line{}, false
+			return probedLine{}, false
 		}
 		return probeLine(other.open, other.rtt), true
 	})
 	h.Logger.Debug("check a connection", "hospital", h.Name(id.party), "transport", kind, "verdict", verdict, "bytes/s", int(rate))
 
-	if verdict == linecheck.Impaired {
+	if verdict == lineImpaired {
 		h.leaveTransport(id.party, kind, other)
 	} else if other != nil {
 		other.close()
@@ -202,7 +201,7 @@ func (l *lineChecker) check(id lineID) linecheck.Verdict {
 }
 
 // suspect returns a line as package linecheck sees it, with its transport, or false if it has closed.
-func (l *lineChecker) suspect(id lineID) (s linecheck.Suspect, kind transportKind, found bool) {
+func (l *lineChecker) suspect(id lineID) (s suspectLine, kind transportKind, found bool) {
 	h := l.hospital
 	conns := h.directConns(id.party)
 	if len(conns) == 0 {
@@ -220,9 +219,9 @@ func (l *lineChecker) suspect(id lineID) (s linecheck.Suspect, kind transportKin
 
 	if conn := (*quic.Conn)(nil); c.As(&conn) {
 		s.Packets = func() uint64 { return conn.ConnectionStats().PacketsReceived }
-		s.Carried = linecheck.Delivered(func() linecheck.Counters {
+		s.Carried = deliveredBytes(func() lineCounters {
 			stats := conn.ConnectionStats()
-			return linecheck.Counters{
+			return lineCounters{
 				BytesReceived:   int64(stats.BytesReceived),
 				PacketsReceived: int64(stats.PacketsReceived),
 				BytesSent:       int64(stats.BytesSent) - int64(stats.BytesLost),
@@ -238,9 +237,9 @@ func busiest(conns []network.Conn) network.Conn {
 	return slices.MaxFunc(conns, func(a, b network.Conn) int { return len(a.GetStreams()) - len(b.GetStreams()) })
 }
 
-func probeLine(open streamOpener, rtt time.Duration) linecheck.Line {
-	return linecheck.Line{
-		Open: func(ctx context.Context) (linecheck.Stream, error) { return open(ctx, probeProtocol) },
+func probeLine(open streamOpener, rtt time.Duration) probedLine {
+	return probedLine{
+		Open: func(ctx context.Context) (probeStream, error) { return open(ctx, probeProtocol) },
 		RTT:  rtt,
 	}
 }
@@ -248,8 +247,8 @@ func probeLine(open streamOpener, rtt time.Duration) linecheck.Line {
 // serveProbe handles a stream of probeProtocol. If the probe fails, this side checks the connection too: it may be the only one that
 // can dial another. It does not during a pause, or the two would prompt each other for as long as the line is slow.
 func (l *lineChecker) serveProbe(s network.Stream, from streams.Caller) {
-	_ = s.SetDeadline(time.Now().Add(linecheck.EchoTimeout))
-	if err := linecheck.Echo(s); err != nil {
+	_ = s.SetDeadline(time.Now().Add(echoTimeout))
+	if err := echoProbe(s); err != nil {
 		_ = s.Reset()
 		if id := (lineID{party: from.Party}); !l.isPaused(id) {
 			l.want(id)

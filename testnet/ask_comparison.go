@@ -9,9 +9,9 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
+	"consilium/model/analysis/result"
 	"consilium/model/curve"
 	"consilium/model/localfit"
-	"consilium/model/note"
 	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/testnet/reference"
@@ -124,7 +124,7 @@ func (r *AskReport) modelText(d *table.Dictionary) string {
 	answer := r.Answers[0]
 	remarks := answer.NoteFacts.OnRun(answer.Note)
 	if r.comparison != "" { // which has test patients, and says that the saved model has none
-		remarks = strings.Replace(remarks, " "+note.Untested, "", 1)
+		remarks = strings.Replace(remarks, " "+result.Untested, "", 1)
 	}
 	answer.Note = ""
 	result := strings.Replace(report.Text(answer, d), answer.Question+"\n", "", 1)

@@ -9,7 +9,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/nnetcall"
-	"consilium/model/reading"
 	"consilium/model/table"
 	"consilium/node/rounds"
 	"consilium/protocol"
@@ -90,7 +89,7 @@ func withObservedRanges(tables []*table.Table) *table.Dictionary {
 		for _, t := range tables {
 			values = append(values, t.Columns[v.Name]...)
 		}
-		if values = slices.DeleteFunc(values, math.IsNaN); v.Range == reading.NoRange && len(values) > 0 {
+		if values = slices.DeleteFunc(values, math.IsNaN); v.Range == table.NoRange && len(values) > 0 {
 			d.Variables[i].Range = [2]float64{slices.Min(values) - 1, slices.Max(values) + 1}
 		}
 	}

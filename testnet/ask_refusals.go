@@ -13,7 +13,6 @@ import (
 	"consilium/node/job"
 	"consilium/node/roster"
 	"consilium/node/study"
-	"consilium/node/study/newstudy"
 	"consilium/node/tables"
 	"consilium/paillier"
 	"consilium/protocol"
@@ -51,7 +50,7 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string
 	if err != nil {
 		return &InputError{Cause: err}
 	}
-	s.Quorum = cmp.Or(s.Quorum, newstudy.QuorumForColluders(s, r.Thresholds()))
+	s.Quorum = cmp.Or(s.Quorum, study.QuorumForColluders(s, r.Thresholds()))
 	if _, err := s.Settle(r.Thresholds()); err != nil {
 		return &InputError{Cause: err}
 	}

@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/node/study"
 	"consilium/testnet/rehearsal"
-	"consilium/testnet/studytext"
 )
 
 func TestADemoFitsTheStudyOfARealFederationToOneMachine(t *testing.T) {
@@ -24,7 +24,7 @@ func TestADemoFitsTheStudyOfARealFederationToOneMachine(t *testing.T) {
 	} {
 		text := "name = 'pilot'\ndictionary = 'dictionary.toml'\n" + keys + "\n[analysis]\nRisk = 'nnet(readmitted ~ age, rounds = 2)'\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-		s, err := studytext.Read(file)
+		s, err := study.ReadKeys(file)
 		require.NoError(t, err)
 
 		m := Manifest{Data: filepath.Join(dir, "bern.csv"), Study: s, Faults: []string{"pause:2@1+1"}}

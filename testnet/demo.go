@@ -14,7 +14,6 @@ import (
 	"consilium/testnet/reference"
 	"consilium/testnet/rehearsal"
 	"consilium/testnet/rig"
-	"consilium/testnet/studytext"
 )
 
 // Rehearsal returns what the hospitals of a task's demo would train, and on which rows, without starting them.
@@ -43,7 +42,7 @@ func (r *manifestReader) trainTask(ctx context.Context, opt Options) (*DemoRepor
 // taskScenario returns the scenario of a demo that trains a task.
 func (r *manifestReader) taskScenario(ctx context.Context) (*scenario, error) {
 	r.Study.Task = cmp.Or(r.Study.Task, "synthetic")
-	if studytext.IsTaskFile(r.Study.Task) {
+	if study.IsTaskFile(r.Study.Task) {
 		r.Data = cmp.Or(r.Data, filepath.Dir(r.Study.Task))
 	}
 	if err := r.checkTaskFlags(); err != nil {
@@ -62,7 +61,7 @@ func (r *manifestReader) taskScenario(ctx context.Context) (*scenario, error) {
 // checkTaskFlags names the flag whose value no task could train with.
 func (r *manifestReader) checkTaskFlags() error {
 	s := r.Study
-	if !studytext.IsTaskFile(s.Task) && !slices.Contains(model.EmbeddedNames(), s.Task) {
+	if !study.IsTaskFile(s.Task) && !slices.Contains(model.EmbeddedNames(), s.Task) {
 		return input.Choice("task", s.Task, model.EmbeddedNames())
 	}
 	if s.Scheme != "" && s.Scheme != "auto" && !slices.Contains(study.Schemes, s.Scheme) {

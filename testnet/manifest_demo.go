@@ -9,7 +9,6 @@ import (
 
 	"consilium/model/analysis"
 	"consilium/node/study"
-	"consilium/node/study/newstudy"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 	"consilium/testnet/cohort"
@@ -94,7 +93,7 @@ func (r *manifestReader) fewestHospitals() int {
 		if t.Validate() != nil {
 			continue
 		}
-		s.Quorum = cmp.Or(s.Quorum, newstudy.QuorumForColluders(s, t))
+		s.Quorum = cmp.Or(s.Quorum, study.QuorumForColluders(s, t))
 		if _, err := s.Settle(t); err == nil {
 			return n
 		}

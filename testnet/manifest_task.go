@@ -10,9 +10,9 @@ import (
 	"slices"
 
 	"consilium/model"
+	"consilium/node/study"
 	"consilium/testnet/cohort"
 	"consilium/testnet/input"
-	"consilium/testnet/studytext"
 )
 
 // This file reads the manifests whose study trains the model of a task.
@@ -25,7 +25,7 @@ func (r *manifestReader) makeStudy(s *scenario) error {
 
 	settings := r.settings(s.mode)
 	readTask := func(string) ([]byte, error) { return os.ReadFile(r.file.Path(r.Study.Task)) }
-	switch isFile := studytext.IsTaskFile(settings.Task); {
+	switch isFile := study.IsTaskFile(settings.Task); {
 	case isFile && r.Model != "":
 		return r.file.At(fmt.Errorf("--model %s: %s names its model below [model]", r.Model, settings.Task), "model")
 	case isFile:
@@ -84,7 +84,7 @@ func (r *manifestReader) loadTaskFiles(s *scenario) (err error) {
 	advice := "name their folder with data, or list every [[hospital]] with its own"
 	switch {
 	case !r.file.InMemory():
-	case studytext.IsTaskFile(r.Study.Task):
+	case study.IsTaskFile(r.Study.Task):
 		advice = "name the folder of the task's tables with --data DIR"
 	default:
 		advice = fmt.Sprintf("name their folder with --data DIR; `hospital-node data get %s` gets the files", task.Name)

@@ -10,7 +10,6 @@ import (
 	"consilium/node/trainer"
 	"consilium/testnet/cohort"
 	"consilium/testnet/rehearsal"
-	"consilium/testnet/studytext"
 )
 
 // This file describes the three kinds of demo by flat options, for the tests of this package.
@@ -162,7 +161,7 @@ type Asking struct {
 }
 
 // AllComplete stands for the variables of all questions.
-const AllComplete = studytext.AllComplete
+const AllComplete = study.AllComplete
 
 // Read reads the tables and the questions, and begins the page of their answers. from has the task, the number of hospitals and
 // the scheme.
@@ -173,7 +172,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 		m.Members = append(m.Members, ManifestHospital{Data: file})
 	}
 
-	m.Study = study.Study{Task: from.Task, Dictionary: a.Dictionary, Analysis: studytext.Numbered(a.Questions), Reveal: a.Reveal}
+	m.Study = study.Study{Task: from.Task, Dictionary: a.Dictionary, Analysis: study.NumberedQuestions(a.Questions), Reveal: a.Reveal}
 	m.Study.Helpers = a.Helpers
 	if len(a.Tables) == 0 {
 		m.Study.Task = cmp.Or(from.Task, "synthetic")
@@ -181,14 +180,14 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 
 	var err error
 	if a.Study != "" {
-		m.Study, err = studytext.Read(a.Study)
+		m.Study, err = study.ReadKeys(a.Study)
 		page = report.Page{Name: m.Study.Name, Population: m.Study.Population}
 	}
 	m.Study.Seed = from.Seed
 	m.Study.Privacy = cmp.Or(m.Study.Privacy, privacyOf(from.Privacy))
-	flags := study.Study{Scheme: from.Scheme, Complete: studytext.Complete(a.Complete)}
+	flags := study.Study{Scheme: from.Scheme, Complete: study.CompleteKey(a.Complete)}
 	flags.Hybrid = from.Hybrid
-	if err = cmp.Or(err, studytext.Override(&m.Study, flags)); err != nil {
+	if err = cmp.Or(err, study.Override(&m.Study, flags)); err != nil {
 		return AskOptions{}, page, &InputError{Cause: err}
 	}
 

@@ -18,7 +18,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/protocol"
-	"consilium/testnet/ports"
+	"consilium/testnet/rig"
 )
 
 // BenchmarkFitStep measures a whole step of consilium.fit for each hospital, evaluations and checkpoints included, beside a step of
@@ -243,7 +243,7 @@ func (c fitCase) writePictures(b *testing.B, dir string) {
 
 // benchmarkFederation writes the homes and the roster of hospitals that tolerate the most dropouts.
 func benchmarkFederation(b *testing.B, dir string, hospitals int, lines shapedLines) []Member {
-	free, err := ports.Free(hospitals)
+	free, err := rig.FreePorts(hospitals)
 	require.NoError(b, err)
 
 	var settings []node.Settings

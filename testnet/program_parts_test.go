@@ -14,7 +14,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/study"
 	"consilium/node/trainer"
-	"consilium/node/trainer/programcheck"
 	"consilium/testnet/rehearsal"
 )
 
@@ -58,7 +57,7 @@ func TestAProgramThatOpensTheTableGetsItsPartOrAWarning(t *testing.T) {
 		require.NoError(t, err)
 
 		for _, text := range []string{demo.Report.(*TrainReport).Training[0].Text(), sweep.Text()} {
-			if strings.Contains(text, programcheck.SameExamples) != (rows == 300) || strings.Contains(text, want) {
+			if strings.Contains(text, trainer.SameExamples) != (rows == 300) || strings.Contains(text, want) {
 				t.Errorf("each hospital has read %d of 300 rows, and the result is:\n%s", rows, text)
 			}
 		}

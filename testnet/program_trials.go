@@ -8,7 +8,6 @@ import (
 
 	"consilium/model/curve"
 	"consilium/node/trainer"
-	"consilium/node/trainer/programcheck"
 	"consilium/protocol"
 	"consilium/testnet/rehearsal"
 )
@@ -44,7 +43,7 @@ func (x *programTraining) auditDemo(ctx context.Context, report *TrainReport, is
 	})
 
 	if isTrained && ctx.Err() != nil {
-		return x.addFaults(programcheck.Interrupted)
+		return x.addFaults(trainer.Interrupted)
 	}
 	return found
 }

@@ -13,7 +13,6 @@ import (
 	"consilium/node/budget"
 	"consilium/node/results"
 	"consilium/node/study"
-	"consilium/node/study/newstudy"
 	"consilium/protocol"
 )
 
@@ -281,7 +280,7 @@ func describeSums(e study.Exposure, key string, hospitals int, isPrivate bool) s
 		seen += " This process knows the key's factors."
 	}
 
-	coalition := words.Capital(words.Number(newstudy.Coalition(e))) + words.Plural(newstudy.Coalition(e), " hospital", " hospitals")
+	coalition := words.Capital(words.Number(study.Coalition(e))) + words.Plural(study.Coalition(e), " hospital", " hospitals")
 	risk := coalition + " that collude could read another's update"
 	if e.Equivocating > 0 {
 		risk = coalition + words.Plural(e.Equivocating, " that cheats", " that cheat") + " could read another's update"

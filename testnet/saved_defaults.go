@@ -7,7 +7,6 @@ import (
 
 	"consilium/node/study"
 	"consilium/node/study/defaults"
-	"consilium/node/study/newstudy"
 	"consilium/protocol"
 	"consilium/testnet/input"
 	"consilium/testnet/sweep"
@@ -46,12 +45,12 @@ func seedingOf(release string) sweep.Seeding {
 }
 
 // keysUnknownTo returns the defaults that the sweeps of a release did not take from package newstudy.
-func keysUnknownTo(release string) newstudy.Keys {
+func keysUnknownTo(release string) study.NewKeys {
 	if hadOwnDefaults(release) {
-		return newstudy.Keys{Colluders: true, Selection: true, Stopping: true, Carry: true, Masked: true, CallOptions: true}
+		return study.NewKeys{Colluders: true, Selection: true, Stopping: true, Carry: true, Masked: true, CallOptions: true}
 	}
 	// A saved run has its calls as they were trained.
-	return newstudy.Keys{CarryByAll: release == "0.8.0", Masked: release == "0.8.0" || release == "0.9.0", CallOptions: release != ""}
+	return study.NewKeys{CarryByAll: release == "0.8.0", Masked: release == "0.8.0" || release == "0.9.0", CallOptions: release != ""}
 }
 
 // addProgramDefaultsOf sets the keys that the sweeps of a release gave a program even where a proposal did not get them. They are part

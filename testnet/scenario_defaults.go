@@ -4,9 +4,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/node/study"
-	"consilium/node/study/newstudy"
 	"consilium/protocol"
-	"consilium/testnet/studytext"
 )
 
 // settle gives the scenario's study the defaults of a new one, chooses its scheme, and takes the thresholds of its rounds from it.
@@ -27,9 +25,9 @@ func (s *scenario) settle() error {
 }
 
 // completedSettings returns the scenario's settings with the defaults that a new study gets under the thresholds t.
-func (s *scenario) completedSettings(t protocol.Thresholds, without newstudy.Keys) (settings study.Study, err error) {
+func (s *scenario) completedSettings(t protocol.Thresholds, without study.NewKeys) (settings study.Study, err error) {
 	// A key that is written out gets no default, even if its value is zero.
-	text, err := toml.Marshal(studytext.Keys(s.settings))
+	text, err := toml.Marshal(study.KeysSet(s.settings))
 	if err != nil {
 		return settings, err
 	}
@@ -38,7 +36,7 @@ func (s *scenario) completedSettings(t protocol.Thresholds, without newstudy.Key
 		return settings, err
 	}
 
-	completed, err := newstudy.Complete(written, newstudy.Federation{Thresholds: t, Without: without}, s.readStudyFile)
+	completed, err := study.Complete(written, study.Federation{Thresholds: t, Without: without}, s.readStudyFile)
 	if err != nil {
 		return settings, err
 	}

@@ -16,7 +16,6 @@ import (
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/study"
-	"consilium/node/study/newstudy"
 	"consilium/node/trainer/trainertest"
 	"consilium/testnet/reference"
 )
@@ -37,7 +36,7 @@ func proposed(t *testing.T, text string, like *scenario) *study.Study {
 	t.Helper()
 	s, err := study.Parse([]byte(text), like.readStudyFile)
 	require.NoError(t, err)
-	s, err = newstudy.Complete(s, newstudy.Federation{Thresholds: like.t}, like.readStudyFile)
+	s, err = study.Complete(s, study.Federation{Thresholds: like.t}, like.readStudyFile)
 	require.NoError(t, err)
 	return s
 }

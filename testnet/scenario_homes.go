@@ -10,7 +10,6 @@ import (
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/testnet/cohort"
-	"consilium/testnet/ports"
 	"consilium/testnet/rig"
 )
 
@@ -89,7 +88,7 @@ func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
 		return nil, err
 	}
 
-	free, err := ports.Free(len(settings))
+	free, err := rig.FreePorts(len(settings))
 	if err != nil {
 		return nil, err
 	}

@@ -16,8 +16,8 @@ import (
 	"consilium/model/nnetcall"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/node/study"
 	"consilium/testnet/input"
-	"consilium/testnet/studytext"
 	"consilium/testnet/sweep"
 )
 
@@ -152,7 +152,7 @@ func encodeManifest(m Manifest) ([]byte, error) {
 	var text bytes.Buffer
 	encoder := toml.NewEncoder(&text)
 	encoder.Indent = ""
-	err := encoder.Encode(studytext.Keys(m))
+	err := encoder.Encode(study.KeysSet(m))
 	return text.Bytes(), err
 }
 

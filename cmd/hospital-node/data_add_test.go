@@ -12,7 +12,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/table"
 	"consilium/node"
-	"consilium/node/tables/snapshot"
+	"consilium/node/tables"
 )
 
 // newTableHome returns a workspace that is a home, with an export.csv whose column alk.phos the file mapping.toml renames.
@@ -132,7 +132,7 @@ func TestWhichMappingARefreshGets(t *testing.T) {
 
 // firstWeight returns the first patient's weight, as studies read it.
 func (w *workspace) firstWeight() float64 {
-	current, _ := snapshot.Current(w.dir)
+	current, _ := tables.Latest(w.dir)
 	m, err := current.Mapping()
 	require.NoError(w.t, err)
 	rows, _, err := table.Open(w.t.Context(), m, &table.Dictionary{Variables: []table.Variable{{Name: "weight", Range: [2]float64{0, 500}}}})

@@ -12,7 +12,7 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/trainer/programcheck"
+	"consilium/node/trainer"
 	"consilium/testnet/forks"
 )
 
@@ -95,8 +95,8 @@ func TestCtrlCDuringTheTrialsKeepsTheResults(t *testing.T) {
 		if code := p.wait(); code != exitFailed {
 			t.Errorf("exit code %d, want %d", code, exitFailed)
 		}
-		w.expect(p.output(), "the checks of the script are incomplete", programcheck.Interrupted, filepath.Join("out", "model.safetensors"))
-		w.expect(w.read("out/report.json"), programcheck.Interrupted)
+		w.expect(p.output(), "the checks of the script are incomplete", trainer.Interrupted, filepath.Join("out", "model.safetensors"))
+		w.expect(w.read("out/report.json"), trainer.Interrupted)
 		if w.read("out/model.safetensors") == "" || w.read("out/*/program-files/model.pt") != "saved" {
 			t.Error("the model or the script's file is missing")
 		}

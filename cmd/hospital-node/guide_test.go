@@ -18,7 +18,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
 )
@@ -217,7 +217,7 @@ func (r *reader) interruptCeremony() {
 	await.Until(r.t, "dresden makes the key", func() bool {
 		current, err := home.Roster(dir)
 		require.NoError(r.t, err)
-		progress, err := keyrequest.ReadProgress(dir, current.Hash().String())
+		progress, err := invitation.ReadKeyProgress(dir, current.Hash().String())
 		require.NoError(r.t, err)
 		return current.JointKey || strings.HasPrefix(progress.Line, "Making") && cli.Exists(filepath.Join(dir, "keygen.checkpoint"))
 	})

@@ -27,7 +27,7 @@ import (
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
 	"consilium/internal/test/realdata"
-	"consilium/node/scryptcost"
+	"consilium/node/identity"
 )
 
 // The exit codes, as docs/reference/cli.md promises them.
@@ -54,8 +54,8 @@ func TestMain(m *testing.M) {
 	}
 
 	// The commands of these tests run in this binary. The gate's step demo runs the real program, which pays these costs in full.
-	scryptcost.Code = 4
-	scryptcost.Backup = 4
+	identity.CodeScryptCost = 4
+	identity.BackupScryptCost = 4
 	durable.SkipFlush = true
 	long.RelaxGC()
 

@@ -21,7 +21,7 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/testnet/ports"
+	"consilium/testnet/rig"
 )
 
 // institution is four homes on loopback, run by separate processes.
@@ -90,7 +90,7 @@ func (in *institution) models() {
 
 func freePort(t *testing.T) string {
 	t.Helper()
-	free, err := ports.Free(1)
+	free, err := rig.FreePorts(1)
 	require.NoError(t, err)
 	return strconv.Itoa(free[0])
 }

@@ -18,7 +18,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/test/drawn"
 	"consilium/model/fitted"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
 	"consilium/model/table"
 	"consilium/node"
@@ -191,7 +190,7 @@ func (e *episode) checkCutoffs(d *table.Dictionary, n *fitted.Network) error {
 			continue
 		}
 		values := e.columnOf(d.Find(name)).Values
-		if cut := na.Count(values, func(x float64) bool { return math.Abs(x-feature.Mean) > n.Cutoff*feature.SD }); 100*cut > 3*len(values) {
+		if cut := table.CountValues(values, func(x float64) bool { return math.Abs(x-feature.Mean) > n.Cutoff*feature.SD }); 100*cut > 3*len(values) {
 			return fmt.Errorf("a private model cuts off %d of %d values of %s", cut, len(values), name)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"consilium/internal/test/drawn"
 	"consilium/model/outcome"
 	"consilium/model/outofrange"
-	"consilium/model/reading"
 	"consilium/model/table"
 	"consilium/node/job"
 	"consilium/node/study"
@@ -139,7 +138,7 @@ func checkColumnsAreDistinct(s *study.Study, report *table.Report) error {
 }
 
 func (e *episode) checkDraftedMapping(d *design, s *study.Study, site int) error {
-	m := &table.Mapping{File: e.files[site], Options: reading.Options{Training: outcome.TrainingOf(d.calls(), nil)}}
+	m := &table.Mapping{File: e.files[site], Options: table.Options{Training: outcome.TrainingOf(d.calls(), nil)}}
 	draft, err := table.Describe(e.t.Context(), m, s.Variables())
 	switch {
 	case err != nil:
@@ -177,7 +176,7 @@ func (e *episode) checkParts(s *study.Study, pooled string) error {
 // checkNewPatients reads them for a model with all inputs, or with a single one. A file's other rows must not matter.
 func (e *episode) checkNewPatients(m *outcome.Model) error {
 	read := func(inputs []string, patients []int) error {
-		mapping := &table.Mapping{File: "new.csv", Lenient: true, Options: reading.Options{Tolerance: &reading.Tolerance{Predicts: true}}}
+		mapping := &table.Mapping{File: "new.csv", Lenient: true, Options: table.Options{Tolerance: &table.Tolerance{Predicts: true}}}
 		rows, report, _, err := table.ReadWithLayout(e.Export(drawn.New, patients), mapping, m.Dictionary.Only(inputs))
 		switch {
 		case err != nil:

@@ -9,11 +9,9 @@ import (
 	"time"
 
 	"consilium/internal/test/drawn"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
 	"consilium/model/outcome"
 	"consilium/model/outofrange"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -107,7 +105,7 @@ func isKnownWithout(tables []*table.Table, flag, stage string) bool {
 }
 
 func isOutOfScale(c *drawn.Column) bool {
-	return 3*na.Count(c.Values, func(x float64) bool { return x > 0 && x < 1e-6 || x > reading.NoRange[1] }) > len(c.Values)
+	return 3*table.CountValues(c.Values, func(x float64) bool { return x > 0 && x < 1e-6 || x > table.NoRange[1] }) > len(c.Values)
 }
 
 // compare checks that a table has some patients' true values. warnings, unless it is nil, returns what a demo has warned of.
@@ -128,7 +126,7 @@ func (e *episode) compare(t *table.Table, patients []int, warnings func() string
 		}
 
 		err := e.compareColumn(t, &v, c, patients)
-		isUnread := na.Count(t.Columns[v.Name], math.IsNaN) == t.Rows
+		isUnread := table.CountValues(t.Columns[v.Name], math.IsNaN) == t.Rows
 		switch {
 		case err == nil:
 		case c.Doubt != "" && warnings != nil && (c.Levels != nil || isUnread) && warnsOf(warnings(), c):
@@ -144,7 +142,7 @@ func (e *episode) compare(t *table.Table, patients []int, warnings func() string
 func compareDates(t *table.Table, name string, c *drawn.Column, patients []int) error {
 	for row, patient := range patients {
 		days := t.Columns[name][row]
-		isReplaced := math.IsNaN(days) || t.Replaced[name] != nil && t.Replaced[name][row] != reading.Valid
+		isReplaced := math.IsNaN(days) || t.Replaced[name] != nil && t.Replaced[name][row] != table.Valid
 		got := time.Unix(int64(days)*24*60*60, 0).UTC().Format(time.DateOnly)
 		if want := c.Levels[int(c.Values[patient])]; !isReplaced && got != want {
 			return fmt.Errorf("%s of %q is read as %s", want, c.Header, got)
@@ -166,7 +164,7 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 	for row, patient := range patients {
 		got := cellOf(t.Columns[v.Name][row], v.Levels)
 		want := cellOf(c.Values[patient], c.Levels)
-		fate := reading.Valid
+		fate := table.Valid
 		if fates := t.Replaced[v.Name]; fates != nil {
 			fate = fates[row]
 		}
@@ -177,11 +175,11 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 		switch {
 		case got.equals(want):
 		case isCompared && !got.isGap() && !want.isGap() && e.IsEvent(got.number) == e.IsEvent(want.number):
-		case fate == reading.Nearest && isBeyond && !isCompared && (!isSuspect || c.Doubt != ""):
+		case fate == table.Nearest && isBeyond && !isCompared && (!isSuspect || c.Doubt != ""):
 			e.excuse("a number beyond the range is replaced")
-		case fate == reading.Unknown && v.Levels != nil && !isListed:
+		case fate == table.Unknown && v.Levels != nil && !isListed:
 			e.excuse("an unlisted level is a gap")
-		case got.isGap() && isBeyond && slices.Contains(na.Codes, want.number):
+		case got.isGap() && isBeyond && slices.Contains(table.MissingCodes, want.number):
 			e.excuse("a number beyond the range is taken for a missing code")
 		case fate.IsGap() && isSuspect && c.Doubt != "":
 			e.excuse("gaps with a warning: %s", c.Doubt)

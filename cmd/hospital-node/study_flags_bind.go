@@ -10,7 +10,6 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/node/study"
 	"consilium/testnet/rehearsal"
-	"consilium/testnet/studytext"
 )
 
 // studyCommand is a set of the commands that make a study of their flags.
@@ -60,7 +59,7 @@ func (d *design) bind(cmd *cobra.Command, command studyCommand) {
 			_ = d.flags.SetAnnotation(row.name, cli.TypedOnlyAnnotation, []string{}) // it exists
 		}
 	}
-	d.flags.Lookup("complete").NoOptDefVal = studytext.AllComplete
+	d.flags.Lookup("complete").NoOptDefVal = study.AllComplete
 	if !d.proposes() {
 		recordListFlags(d.flags)
 	}

@@ -14,7 +14,6 @@ import (
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet"
-	"consilium/testnet/studytext"
 )
 
 // This file translates the flags into the keys of a study, and into the manifest of its rehearsal.
@@ -22,7 +21,7 @@ import (
 // study returns the keys that the flags set, except for the seed, which not every study has. It reads no file and starts nothing.
 func (d *design) study() (study.Study, error) {
 	s := d.keys
-	s.Complete = studytext.Complete(d.complete)
+	s.Complete = study.CompleteKey(d.complete)
 	if d.epsilon != 0 {
 		s.Privacy = &study.Privacy{Epsilon: d.epsilon}
 	}
@@ -30,7 +29,7 @@ func (d *design) study() (study.Study, error) {
 	var err error
 	switch d.kind {
 	case askKind, outcomeKind:
-		s.Analysis = studytext.Numbered(d.calls())
+		s.Analysis = study.NumberedQuestions(d.calls())
 	case programKind:
 		s.Rounds = d.rounds
 		s.External, err = d.programKeys()
@@ -141,7 +140,7 @@ func (d *design) manifest() (m testnet.Manifest, err error) {
 	if d.kind == taskKind {
 		m.Model = d.model
 	}
-	if studytext.IsTaskFile(m.Study.Task) && m.Members == nil {
+	if study.IsTaskFile(m.Study.Task) && m.Members == nil {
 		m.Data = cmp.Or(m.Data, filepath.Dir(m.Study.Task))
 	}
 	m.Program = d.programCommand
@@ -152,7 +151,7 @@ func (d *design) manifest() (m testnet.Manifest, err error) {
 
 // readStudyFile returns the keys in the file of --study, overridden by those of the flags.
 func (d *design) readStudyFile(flags study.Study) (study.Study, error) {
-	s, err := studytext.Read(d.studyFile)
+	s, err := study.ReadKeys(d.studyFile)
 	switch {
 	case err != nil:
 		return s, err
@@ -169,6 +168,6 @@ func (d *design) readStudyFile(flags study.Study) (study.Study, error) {
 	}
 
 	flags.Task = cmp.Or(s.Task, flags.Task)
-	err = studytext.Override(&s, flags)
+	err = study.Override(&s, flags)
 	return s, err
 }

@@ -10,7 +10,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/test/require"
-	"consilium/model/na"
 	"consilium/model/outcome"
 	"consilium/model/table"
 )
@@ -104,7 +103,7 @@ func TestADemoReadsAsNodesWouldWhereTheDictionaryComputesAnInput(t *testing.T) {
 		}
 		rehearsed := d.resolved.Tables[0].Columns["a"][0]
 		real := d.foretell(t.Context()).forecast.Tables[0].Columns["a"][0]
-		if na.Bits(rehearsed) != na.Bits(real) || (real == 6) != isTolerant || strings.Contains(printed, "TRUE is left out") && isTolerant {
+		if table.ValueBits(rehearsed) != table.ValueBits(real) || (real == 6) != isTolerant || strings.Contains(printed, "TRUE is left out") && isTolerant {
 			t.Errorf("with %q, a demo reads %v and a node %v:\n%s", computed, rehearsed, real, printed)
 		}
 	}

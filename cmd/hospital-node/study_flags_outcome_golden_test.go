@@ -17,7 +17,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/outcome"
 	"consilium/model/table"
-	"consilium/testnet/studytext"
+	"consilium/node/study"
 )
 
 // A repeated line finds its study by the bytes of its name, call and remark, and a private line that misses it pays again. If these golden
@@ -129,7 +129,7 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 		if err != nil {
 			return nil, "", err
 		}
-		if got := studytext.InOrder(s.Analysis)[0]; got != d.outcomeCall().Text {
+		if got := study.QuestionsInOrder(s.Analysis)[0]; got != d.outcomeCall().Text {
 			t.Errorf("%s proposes %s, but prints %s", line, got, d.outcomeCall().Text)
 		}
 		return d, s.Name, nil

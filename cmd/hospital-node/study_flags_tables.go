@@ -7,8 +7,8 @@ import (
 
 	"consilium/model/outcome"
 	"consilium/model/table"
+	"consilium/node/study"
 	"consilium/testnet/cohort"
-	"consilium/testnet/studytext"
 )
 
 // This file reads the tables that a command has at hand, and fits the questions' names to them.
@@ -38,7 +38,7 @@ func (d *design) asked(names []string) cohort.Asked {
 		Variables: names,
 		Questions: d.calls(),
 		Levels:    d.demo.Levels,
-		Complete:  studytext.Complete(d.complete),
+		Complete:  study.CompleteKey(d.complete),
 		Split:     d.split,
 		Encoding:  d.encoding,
 		Seed:      d.seed,
@@ -72,7 +72,7 @@ func (d *design) readOutcomeFromTables(ctx context.Context) {
 // unknownNames returns the names in the questions that may stand for columns, but are no variables of a dictionary.
 func (d *design) unknownNames(dictionary *table.Dictionary) (names []string) {
 	for _, call := range d.calls() {
-		for _, name := range studytext.Operands(call) {
+		for _, name := range study.Operands(call) {
 			if name.Text != "." && dictionary.Called(name.Text) == nil {
 				names = append(names, name.Text)
 			}
@@ -83,7 +83,7 @@ func (d *design) unknownNames(dictionary *table.Dictionary) (names []string) {
 
 // respellColumns replaces each column's name that no dictionary file can have, such as `ASA class`, by that of its variable.
 func (d *design) respellColumns(ctx context.Context) error {
-	isColumn := func(name string) bool { return name != "." && !studytext.IsVariableName(name) }
+	isColumn := func(name string) bool { return name != "." && !study.IsVariableName(name) }
 	names := append(cohort.NamesIn(d.calls()), d.completeNames()...)
 	keepsDraft := d.command == demoCommand && d.keys.Dictionary == "" // in memory, where it takes any name
 	if len(d.tables) == 0 || d.kind == fileKind || keepsDraft || !slices.ContainsFunc(names, isColumn) {
@@ -98,18 +98,18 @@ func (d *design) respellColumns(ctx context.Context) error {
 		return err
 	}
 	for i, question := range d.questions {
-		d.questions[i] = studytext.Respell(question, c.Dictionary, isColumn)
+		d.questions[i] = study.Respell(question, c.Dictionary, isColumn)
 	}
 	d.respellComplete(c.Dictionary)
 	if d.kind == outcomeKind {
-		d.term = studytext.Respell(d.outcomeTerm(), c.Dictionary, isColumn)
+		d.term = study.Respell(d.outcomeTerm(), c.Dictionary, isColumn)
 	}
 	return nil
 }
 
 // completeNames returns the variables that --complete lists.
 func (d *design) completeNames() []string {
-	if slices.Equal(d.complete, []string{studytext.AllComplete}) {
+	if slices.Equal(d.complete, []string{study.AllComplete}) {
 		return nil
 	}
 	return d.complete

@@ -16,7 +16,6 @@ import (
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
 	"consilium/node/tables"
-	"consilium/node/tables/snapshot"
 	"consilium/testnet/cohort"
 )
 
@@ -138,7 +137,7 @@ func dictionaryOf(e *catalogue.Entry) proposedDictionary {
 }
 
 func (p *flagProposal) draftFromTable(ctx context.Context, keepsSpelling bool) (proposedDictionary, error) {
-	own, err := snapshot.Mapping(ctx, p.Home)
+	own, err := tables.CurrentMapping(ctx, p.Home)
 	if err != nil {
 		err = fmt.Errorf("%s needs a dictionary, or a table to draft it from: %w", kindLabels[p.design.kind], err)
 		return proposedDictionary{}, cli.BadInput(err)

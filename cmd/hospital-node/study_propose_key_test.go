@@ -8,7 +8,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/nodetest"
 )
 
@@ -18,10 +18,10 @@ func TestADraftAdvisesANewKeyOnlyIfNoneIsComing(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], node.RosterFile), text, 0o600))
 
-	for want, progress := range map[string]keyrequest.Progress{
+	for want, progress := range map[string]invitation.KeyProgress{
 		"keys make":    {},
 		"still making": {Request: "1", Line: "Searching.", Running: true},
-		"how to agree": {Proposals: map[string]keyrequest.Terms{"h2": {Bits: 2048}}},
+		"how to agree": {Proposals: map[string]invitation.Terms{"h2": {Bits: 2048}}},
 	} {
 		progress.Roster = f.Roster.Hash().String()
 		require.NoError(t, progress.Write(f.Homes[0]))

@@ -12,9 +12,9 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/outcome"
 	"consilium/model/table"
+	"consilium/node/study"
 	"consilium/node/study/catalogue"
-	"consilium/node/tables/snapshot"
-	"consilium/testnet/studytext"
+	"consilium/node/tables"
 )
 
 // The node recognises a repeated request by its files. Flags can give other files than the first time, because they take the dictionary of
@@ -88,7 +88,7 @@ func readStudies(home string) *catalogue.Catalogue {
 // storedQuestions returns the questions of a home's studies, each once.
 func storedQuestions(studies *catalogue.Catalogue) (all []string) {
 	for _, e := range studies.Entries {
-		all = words.Add(all, studytext.InOrder(e.Study.Spec.Analysis)...)
+		all = words.Add(all, study.QuestionsInOrder(e.Study.Spec.Analysis)...)
 	}
 	return all
 }
@@ -113,7 +113,7 @@ func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []b
 		folder.program = p.folder.program
 		err = os.WriteFile(filepath.Join(folder.path, packedProgramFile), folder.program.Encode(), 0o600)
 	} else if typed.kind == outcomeKind {
-		own, _ = snapshot.Mapping(ctx, p.Home) // as in assemble
+		own, _ = tables.CurrentMapping(ctx, p.Home) // as in assemble
 	}
 	if err != nil || folder.writeStudy(&typed, proposedDictionary{text: dictionary}.read(ctx, folder, own)) != nil {
 		folder.remove()

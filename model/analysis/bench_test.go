@@ -10,7 +10,7 @@ import (
 	"consilium/internal/base/processor"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/carry"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -101,7 +101,7 @@ func BenchmarkNetworkRound(b *testing.B) {
 				all.Right(known, rows)
 
 				var err error
-				known, err = all.TakeOver(known, scaled(all.Add(carry.At(known, 1), rows)), []int{1, 2, 3})
+				known, err = all.TakeOver(known, scaled(all.Add(optimiser.CarryAt(known, 1), rows)), []int{1, 2, 3})
 				require.NoError(b, err)
 			}
 			for all.Next(known) > 0 && all.TrainingRound(known) < 2 {

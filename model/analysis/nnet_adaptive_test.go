@@ -20,9 +20,7 @@ import (
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/curve"
 	"consilium/model/fitted"
-	"consilium/model/na"
 	"consilium/model/privacy"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -112,7 +110,7 @@ func adaptiveAnswer(t *testing.T, call string, epsilon float64, tables []*table.
 }
 
 // absurdValues are what a cell or a peer's state may hold.
-var absurdValues = []float64{0, 1, -1, 2, 0.5, 7, 29, 1e-200, -1e-320, 1e9, 9.223372036854e18, -1e150, 1e300, math.Inf(1), math.NaN(), na.Invalid()}
+var absurdValues = []float64{0, 1, -1, 2, 0.5, 7, 29, 1e-200, -1e-320, 1e9, 9.223372036854e18, -1e150, 1e300, math.Inf(1), math.NaN(), table.Invalid()}
 
 // absurdNeighbour returns a table with one more patient, who has up to 40 rows. Half of such patients have the same values in all.
 func absurdNeighbour(random *rand.Rand, rows *table.Table) *table.Table {
@@ -295,8 +293,8 @@ died = { levels = ["no", "yes"] }`))
 
 	changedSums := func(isPrivate bool) (changed, all int) {
 		read := func(text string) *table.Table {
-			tolerance := &reading.Tolerance{Outcome: []string{"died"}, Event: "died", IsPrivate: isPrivate}
-			rows, _, err := table.Read([]byte(text), &table.Mapping{Options: reading.Options{Tolerance: tolerance}}, d)
+			tolerance := &table.Tolerance{Outcome: []string{"died"}, Event: "died", IsPrivate: isPrivate}
+			rows, _, err := table.Read([]byte(text), &table.Mapping{Options: table.Options{Tolerance: tolerance}}, d)
 			require.NoError(t, err)
 			return rows
 		}

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"weak"
 
-	"consilium/model/carry"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -50,7 +50,7 @@ func TestACacheChangesNoResult(t *testing.T) {
 				cached = plain.Cached(tables...)
 			}
 			for i, rows := range tables {
-				at := carry.At(known, i+1)
+				at := optimiser.CarryAt(known, i+1)
 				part := cached.Add(at, rows)
 				if !slices.Equal(part, plain.Add(at, rows)) || !reflect.DeepEqual(cached.EvaluateHere(known, rows), plain.EvaluateHere(known, rows)) {
 					t.Fatalf("%s: hospital %d has other results after %d sums", calls, i+1, sums)

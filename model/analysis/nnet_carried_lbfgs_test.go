@@ -15,7 +15,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/carry"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -100,7 +100,7 @@ func trainWith(t *testing.T, arguments string, tables []*table.Table, isAway abs
 		known, _ = sumOver(t, all, known, tables, isAway.present(all, known, len(tables))...)
 	}
 
-	if a := all.Answer(known)[0]; a.Model == nil || hasSearch(known) || carry.IsIn(known) {
+	if a := all.Answer(known)[0]; a.Model == nil || hasSearch(known) || optimiser.IsCarrying(known) {
 		t.Fatalf("%s: want a model and no gradients. %s", arguments, a.Refused)
 	}
 	return all, known
@@ -345,7 +345,7 @@ func TestAReturnRevealsTheAbsentHospitalsGradient(t *testing.T) {
 		known, _ = sumOver(t, all, known, tables, 1, 2, 3)
 	}
 
-	secret := all.Add(carry.At(known, 4), tables[3])[2:6]
+	secret := all.Add(optimiser.CarryAt(known, 4), tables[3])[2:6]
 	before := known["0/carried total"][:4]
 	known, _ = sumOver(t, all, known, tables, 1, 2, 3, 4)
 	guess := num.Subtract(known["0/carried total"][:4], before)

@@ -8,7 +8,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"consilium/model/analysis/internal/engine"
-	"consilium/model/carry"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -80,7 +80,7 @@ func TestACarryingNetworkRefusesWhatWouldCountTwice(t *testing.T) {
 		t.Error("the part of an unnamed hospital can be sent")
 	}
 
-	sum := all.Add(carry.At(known, 1), rows)
+	sum := all.Add(optimiser.CarryAt(known, 1), rows)
 	if _, err := all.Take(known, sum); !errors.Is(err, engine.ErrBadSum) {
 		t.Errorf("a sum over unnamed hospitals: %v", err)
 	}
@@ -98,7 +98,7 @@ func TestForgettingLeavesNoCopyOfTheCarriedTotal(t *testing.T) {
 		t.Fatal("no vote follows the dropout")
 	}
 
-	for key, values := range carry.Forget(known) {
+	for key, values := range optimiser.ForgetCarried(known) {
 		if slices.Contains(values, known["0/carried total"][0]) {
 			t.Errorf("%s still has the carried total", key)
 		}

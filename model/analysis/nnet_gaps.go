@@ -7,8 +7,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
-	"consilium/model/na"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -29,7 +27,7 @@ func (q *Question) excuseGaps(rows *table.Table, name string, values []float64) 
 	values = slices.Clone(values)
 	for _, variable := range q.reads(name) {
 		for i, x := range rows.Columns[variable] {
-			if na.IsGap(x) {
+			if table.IsGap(x) {
 				values[i] = 0
 			}
 		}
@@ -54,7 +52,7 @@ func (q *Question) observedPatients(title string, rows, usable *table.Table) (al
 
 		patients, _ := usable.Identities(observed)
 		for _, source := range q.scope.Sources(q.context.Dictionary, name) {
-			all = append(all, Used{title, na.Recorded(source), withoutReplaced(patients, rows, source)})
+			all = append(all, Used{title, table.RecordedCondition(source), withoutReplaced(patients, rows, source)})
 		}
 	}
 	return all
@@ -64,7 +62,7 @@ func (q *Question) observedPatients(title string, rows, usable *table.Table) (al
 func withoutReplaced(patients []uint64, rows *table.Table, variable string) []uint64 {
 	replaced := map[uint64]bool{}
 	for row, fate := range rows.Replaced[variable] {
-		if fate == reading.Nearest && rows.Patients != nil {
+		if fate == table.Nearest && rows.Patients != nil {
 			replaced[rows.Patients[row]] = true
 		}
 	}

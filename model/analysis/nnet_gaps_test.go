@@ -15,7 +15,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -104,8 +103,8 @@ func requireClose(t *testing.T, got, want []float64) {
 func TestOnlyGapsInTheInputsAreImputed(t *testing.T) {
 	tables := clinicTables(0.2)
 	first := tables[0].Columns
-	first["age"][0] = na.OutOfRange()
-	first["ASA class"][1] = na.Invalid()
+	first["age"][0] = table.OutOfRange()
+	first["ASA class"][1] = table.Invalid()
 	first["crp"][2] = 0 // it has no logarithm
 	first["died"][3] = math.NaN()
 

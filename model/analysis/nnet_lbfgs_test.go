@@ -17,10 +17,9 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/carry"
 	"consilium/model/curve"
 	"consilium/model/fitted"
-	"consilium/model/lbfgs"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -41,7 +40,7 @@ func predictPooled(m *fitted.Model, tables []*table.Table) (predictions []float6
 	return predictions
 }
 
-func hasSearch(known Known) bool { return len(lbfgs.Forget(known)) < len(known) }
+func hasSearch(known Known) bool { return len(optimiser.ForgetLBFGS(known)) < len(known) }
 
 // attendance returns the hospitals in the next sum, if the fourth misses some rounds of training.
 func attendance(all Together, known Known, missed ...int) []int {
@@ -166,7 +165,7 @@ func TestLBFGSNeverReturnsToAModel(t *testing.T) {
 				known, _ = sumOver(t, all, known, tables, attendance(all, known, missed...)...)
 			}
 
-			if a := all.Answer(known)[0]; a.Model == nil || hasSearch(known) || carry.IsIn(known) {
+			if a := all.Answer(known)[0]; a.Model == nil || hasSearch(known) || optimiser.IsCarrying(known) {
 				t.Errorf("%s, without the rounds %v: want a model and no gradients. %s", arguments, missed, a.Refused)
 			}
 		}
@@ -178,7 +177,7 @@ func takeRounded(t *testing.T, all Together, known Known, tables []*table.Table,
 	t.Helper()
 	sum := make([]float64, all.Next(known))
 	for _, h := range hospitals {
-		floats.Add(sum, all.Add(carry.At(known, h), tables[h-1]))
+		floats.Add(sum, all.Add(optimiser.CarryAt(known, h), tables[h-1]))
 	}
 	for i, x := range sum {
 		sum[i] = float64(int64(math.Round(x*(1<<20)))) / (1 << 20) // an integer has no negative zero

@@ -10,7 +10,6 @@ import (
 
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
-	"consilium/model/recoding"
 	"consilium/model/table"
 )
 
@@ -158,7 +157,7 @@ func exposedRows(t *testing.T, call string, rows *table.Table) (groups [][]uint6
 		rows.Patients = append(rows.Patients, uint64(row))
 	}
 	for _, used := range (Together{question(t, call, Context{Dictionary: smokersDictionary})}).Used(rows)[0] {
-		if used.Condition == recoding.Exposed("stage") {
+		if used.Condition == ExposedCondition("stage") {
 			groups = append(groups, used.Patients)
 		}
 	}

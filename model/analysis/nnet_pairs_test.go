@@ -11,8 +11,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/carry"
-	"consilium/model/na"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -43,7 +42,7 @@ func trainWithout(t *testing.T, call string, tables []*table.Table, missed int) 
 			present = voters
 		} else if round > 0 && round == missed {
 			present = present[:4]
-			secret = all.Add(carry.At(known, 5), tables[4])
+			secret = all.Add(optimiser.CarryAt(known, 5), tables[4])
 			if spare < 1 {
 				t.Fatalf("%s: no hospital may be absent", call)
 			}
@@ -51,7 +50,7 @@ func trainWithout(t *testing.T, call string, tables []*table.Table, missed int) 
 
 		sum := make([]float64, all.Next(known))
 		for _, h := range present {
-			encoded, err := Encode(all.Add(carry.At(known, h), tables[h-1]))
+			encoded, err := Encode(all.Add(optimiser.CarryAt(known, h), tables[h-1]))
 			require.NoError(t, err)
 			floats.Add(sum, Decode(encoded))
 		}
@@ -178,7 +177,7 @@ func TestTwoEventsOfAnOutcomeRevealTheRowOfARareThird(t *testing.T) {
 
 // The patient returns even though neither model has the column. The comparison with earlier studies gets to see that.
 func TestSubtractingAColumnRevealsTheRowThatItHadExcluded(t *testing.T) {
-	tables := withLonePatient(func(p patient) { p["dialysis"] = na.Invalid() })
+	tables := withLonePatient(func(p patient) { p["dialysis"] = table.Invalid() })
 
 	var ages, patients []float64
 	for row := range tables[0].Rows {

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"consilium/model/analysis/internal/num"
-	"consilium/model/recoding"
 	"consilium/model/table"
 )
 
@@ -36,15 +35,15 @@ func (q *Question) recodedPatients(title string, read, usable *table.Table) (all
 			continue
 		}
 
-		all = append(all, Used{title, recoding.Listed(name, v.Levels), usable.Patients})
+		all = append(all, Used{title, ListedCondition(name, v.Levels), usable.Patients})
 		if v.Levels != nil {
-			addFew(recoding.Rare(name), append(rowsByValue(v, usable.Columns[name]), unlistedRows(read, usable, name)))
+			addFew(RareCondition(name), append(rowsByValue(v, usable.Columns[name]), unlistedRows(read, usable, name)))
 		}
 
 		if coding := q.network().Coding(name); !coding.IsPlain() {
 			text := fmt.Sprintf("%q %q", levelTexts(v, coding.Order), levelTexts(v, coding.Merged))
-			all = append(all, Used{title, recoding.Coded(name, text), usable.Patients})
-			addFew(recoding.Exposed(name), q.recodedRows(usable, v))
+			all = append(all, Used{title, CodedCondition(name, text), usable.Patients})
+			addFew(ExposedCondition(name), q.recodedRows(usable, v))
 		}
 	}
 	return all

@@ -13,7 +13,6 @@ import (
 	"consilium/model/analysis/internal/rcall"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -84,7 +83,7 @@ func (q *Question) adviseCall(state engine.State) string {
 // withSimplification returns the network with simplify = TRUE, if that overcomes the small groups for which it was refused, or else nil.
 // Unlike a call without their inputs it has the same patients, and meets the limit on hidden units too.
 func (q *Question) withSimplification(state engine.State) *Question {
-	if q.network().Missing != na.Typical || q.variablesOfSmallGroups(state) == nil {
+	if q.network().Missing != table.ImputeTypical || q.variablesOfSmallGroups(state) == nil {
 		return nil
 	}
 
@@ -165,7 +164,7 @@ func (q *Question) withImputation() *Question {
 	if q.spec.Filled != nil {
 		return nil
 	}
-	return q.reread(rcall.WithOption(q.parsed, "missing", formula.Expr{Kind: formula.Text, Text: na.Typical}))
+	return q.reread(rcall.WithOption(q.parsed, "missing", formula.Expr{Kind: formula.Text, Text: table.ImputeTypical}))
 }
 
 // reread returns a call as a study with this question's settings would read it, or nil if it is invalid.

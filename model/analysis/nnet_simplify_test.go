@@ -15,9 +15,8 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/carry"
 	"consilium/model/formula"
-	"consilium/model/na"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -105,7 +104,7 @@ func trainSmokers(t *testing.T, call string, tables []*table.Table, d disturbanc
 
 		sum := make([]float64, all.Next(known))
 		for _, h := range present {
-			floats.Add(sum, all.Add(carry.At(known, h), tables[h-1]))
+			floats.Add(sum, all.Add(optimiser.CarryAt(known, h), tables[h-1]))
 		}
 		run.sums = append(run.sums, sum)
 		run.models = append(run.models, models...)
@@ -231,7 +230,7 @@ func TestNoSumAfterTheCountsDependsOnASmallGroup(t *testing.T) {
 func TestSimplifyingBringsNoPatientBack(t *testing.T) {
 	withAge := func(age float64) trace {
 		tables := smokers(nil)
-		tables[1].Columns["dialysis"][0] = na.Invalid()
+		tables[1].Columns["dialysis"][0] = table.Invalid()
 		tables[1].Columns["age"][0] = age
 		return trainSmokers(t, simplifying("died ~ age + dialysis"), tables, undisturbed)
 	}

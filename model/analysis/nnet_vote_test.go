@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/carry"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -17,7 +17,7 @@ func sumOver(t *testing.T, all Together, known Known, tables []*table.Table, hos
 	sum := make([]float64, all.Next(known))
 	var included []int
 	for _, h := range hospitals {
-		part := all.Add(carry.At(known, h), tables[h-1])
+		part := all.Add(optimiser.CarryAt(known, h), tables[h-1])
 		if part != nil {
 			included = append(included, h)
 		}

@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/na"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -21,7 +19,7 @@ func tolerating(arguments string) string {
 }
 
 // readTolerantly exports some tables, with an unknown text for each invalid value, and reads them under a dictionary.
-func readTolerantly(t *testing.T, tables []*table.Table, d *table.Dictionary, tolerance reading.Tolerance) (read []*table.Table) {
+func readTolerantly(t *testing.T, tables []*table.Table, d *table.Dictionary, tolerance table.Tolerance) (read []*table.Table) {
 	t.Helper()
 	for _, rows := range tables {
 		text := "patient_id"
@@ -32,7 +30,7 @@ func readTolerantly(t *testing.T, tables []*table.Table, d *table.Dictionary, to
 			text += fmt.Sprint("\nP", 100+row)
 			for _, v := range d.Variables {
 				switch x := rows.Columns[v.Name][row]; {
-				case na.IsInvalid(x):
+				case table.IsInvalid(x):
 					text += ",unassessable"
 				case v.Levels != nil:
 					text += "," + v.Levels[int(x)]
@@ -42,7 +40,7 @@ func readTolerantly(t *testing.T, tables []*table.Table, d *table.Dictionary, to
 			}
 		}
 
-		own, report, err := table.Read([]byte(text), &table.Mapping{Options: reading.Options{Tolerance: &tolerance}}, d)
+		own, report, err := table.Read([]byte(text), &table.Mapping{Options: table.Options{Tolerance: &tolerance}}, d)
 		require.NoError(t, err)
 		require.NoError(t, report.Err())
 		own.HeldBack = rows.HeldBack
@@ -81,7 +79,7 @@ func TestALevelForUnknownTextsWouldRevealARow(t *testing.T) {
 	}
 
 	call = tolerating("days ~ age + smoking + stage, rounds = 3, test = 0, optimiser = 'carried-lbfgs'") // Adam would amplify rounding errors
-	read := readTolerantly(t, withUnknown(na.Invalid(), na.Invalid()), smokersDictionary, reading.Tolerance{Outcome: []string{"days"}})
+	read := readTolerantly(t, withUnknown(table.Invalid(), table.Invalid()), smokersDictionary, table.Tolerance{Outcome: []string{"days"}})
 	got := trainSmokers(t, call, read, undisturbed)
 	want := trainSmokers(t, call, withUnknown(0, 1), undisturbed) // whose patients really have the commonest levels
 	requireClose(t, slices.Concat(got.steps...), slices.Concat(want.steps...))
@@ -103,7 +101,7 @@ func TestAWideRangeRevealsTheOutcomeOfAnOutlier(t *testing.T) {
 		if guess(tables) != (died == 1) {
 			t.Errorf("within a wide range, the sums do not give the outlier's outcome %v", died)
 		}
-		if guess(readTolerantly(t, tables, withRange("pressure", 0, 6), reading.Tolerance{Outcome: []string{"died"}})) {
+		if guess(readTolerantly(t, tables, withRange("pressure", 0, 6), table.Tolerance{Outcome: []string{"died"}})) {
 			t.Errorf("the replaced outlier with the outcome %v still stands out", died)
 		}
 	}
@@ -127,7 +125,7 @@ func TestTheEndOfARangeWouldRevealAnOutcome(t *testing.T) {
 		if got, want := remainder(withDays(end)), died*(end%grid); got != want {
 			t.Errorf("clipped to the range, the outcome %v leaves the remainder %v, want %v", died, got, want)
 		}
-		if got := remainder(readTolerantly(t, withDays(125), smokersDictionary, reading.Tolerance{Outcome: []string{"died"}})); got != 0 {
+		if got := remainder(readTolerantly(t, withDays(125), smokersDictionary, table.Tolerance{Outcome: []string{"died"}})); got != 0 {
 			t.Errorf("the outcome %v of a replaced patient leaves the remainder %v, want 0", died, got)
 		}
 	}
@@ -140,9 +138,9 @@ func TestOnlyTheRankOrComparisonOfAKeptOutcomeEntersTheSums(t *testing.T) {
 		}
 	})
 
-	for outcome, tolerance := range map[string]reading.Tolerance{
+	for outcome, tolerance := range map[string]table.Tolerance{
 		"Surv(days, died)": {Outcome: []string{"days", "died"}, Times: []string{"days"}},
-		"days > 7":         {Outcome: []string{"days"}, Role: reading.AsCompared, Event: "days > 7"},
+		"days > 7":         {Outcome: []string{"days"}, Role: table.AsCompared, Event: "days > 7"},
 	} {
 		call := tolerating(outcome + " ~ age + stage, rounds = 4")
 		got := trainSmokers(t, call, readTolerantly(t, stretched, smokersDictionary, tolerance), undisturbed)
@@ -155,7 +153,7 @@ func TestOnlyTheRankOrComparisonOfAKeptOutcomeEntersTheSums(t *testing.T) {
 
 func TestToleranceChangesNoSumOfACleanTable(t *testing.T) {
 	const model = "died ~ age + smoking + dialysis, hidden = 2"
-	read := readTolerantly(t, smokers(nil), smokersDictionary, reading.Tolerance{Outcome: []string{"died"}})
+	read := readTolerantly(t, smokers(nil), smokersDictionary, table.Tolerance{Outcome: []string{"died"}})
 	got := trainSmokers(t, tolerating(model+", rounds = 8"), read, withAbsence)
 	requireSameTraining(t, got, trainSmokers(t, simplifying(model), smokers(nil), withAbsence))
 
@@ -174,9 +172,9 @@ func TestTwoRangesDifferByTheReplacedPatient(t *testing.T) {
 
 	var recorded []int
 	for _, high := range []float64{300, 200} {
-		rows := readTolerantly(t, tables, withRange("pressure", 0, high), reading.Tolerance{Outcome: []string{"died"}})[0]
+		rows := readTolerantly(t, tables, withRange("pressure", 0, high), table.Tolerance{Outcome: []string{"died"}})[0]
 		for _, used := range all.Used(rows)[0] {
-			if used.Condition == na.Recorded("pressure") {
+			if used.Condition == table.RecordedCondition("pressure") {
 				recorded = append(recorded, len(used.Patients))
 			}
 		}
@@ -219,7 +217,7 @@ func TestTooFewTestPatientsLeaveATolerantNetworkUntested(t *testing.T) {
 }
 
 func TestAnInputThatPartnersLackIsNotBlamedOnFewPatients(t *testing.T) {
-	read := readTolerantly(t, smokers(nil), smokersDictionary, reading.Tolerance{Outcome: []string{"died"}})
+	read := readTolerantly(t, smokers(nil), smokersDictionary, table.Tolerance{Outcome: []string{"died"}})
 	for _, partner := range read[2:] {
 		partner.Columns["smoking"] = slices.Repeat([]float64{math.NaN()}, partner.Rows)
 	}

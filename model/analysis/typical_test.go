@@ -10,7 +10,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/fitted"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -56,7 +55,7 @@ func TestTypicalValuesGiveTheSumsOfATableWithoutGaps(t *testing.T) {
 
 			m := saved(t, got.answer)
 			requireClose(t, m.Predict(withGaps[3]), want.answer.Model.Predict(filled[3]))
-			if centre := m.Network.Columns[0].Mean; m.Network.Missing != na.Typical || centre != 60 {
+			if centre := m.Network.Columns[0].Mean; m.Network.Missing != table.ImputeTypical || centre != 60 {
 				t.Errorf("%s: the file fills age with the %s value %v, want the typical 60", call, m.Network.Missing, centre)
 			}
 		}
@@ -64,7 +63,9 @@ func TestTypicalValuesGiveTheSumsOfATableWithoutGaps(t *testing.T) {
 }
 
 func TestASubtractedVariableCostsNoRowWhereGapsAreFilled(t *testing.T) {
-	tables := smokers(func(_, row int, p patient) { p["days"] = []float64{math.NaN(), na.Invalid(), na.OutOfRange()}[row%3] })
+	tables := smokers(func(_, row int, p patient) {
+		p["days"] = []float64{math.NaN(), table.Invalid(), table.OutOfRange()}[row%3]
+	})
 	a := trainSmokers(t, simplifying("died ~ . - days"), tables, undisturbed).answer
 	if days := saved(t, a).Dictionary.Find("days"); days != nil || a.Rows.Used != 300 {
 		t.Errorf("the model has %d rows and the variable %v, want 300 and none", a.Rows.Used, days)

@@ -11,7 +11,6 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
 	"consilium/model/table"
 )
@@ -108,7 +107,7 @@ func vary(whole *fitted.Model, v *table.Variable) Input {
 	for i, predictions := range predict(m, v.Name, values) {
 		in.Points = append(in.Points, Point{values[i], predictions, v.Levels != nil && slices.Contains(joined, v.Levels[i])})
 	}
-	if findColumn(m.Network, fitted.Factor{Variable: v.Name, Function: na.Indicator}) != nil {
+	if findColumn(m.Network, fitted.Factor{Variable: v.Name, Function: table.ImputeIndicator}) != nil {
 		in.Missing = predict(m, v.Name, []float64{math.NaN()})[0]
 	}
 

@@ -11,14 +11,13 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
 // drawAnswer returns a network with random weights, of a stage and of so many numbers. Their centres are stage II and 50.
 func drawAnswer(scale fitted.Scale, numbers int, hidden ...int) analysis.Answer {
 	d := &table.Dictionary{Variables: []table.Variable{{Name: "stage", Label: "<Stage>", Levels: []string{"I", "II", "III", "IV"}}}}
-	n := &fitted.Network{Hidden: hidden, Activation: "tanh", Missing: na.Typical, Tolerant: true, Joined: map[string][]string{"stage": {"IV"}}}
+	n := &fitted.Network{Hidden: hidden, Activation: "tanh", Missing: table.ImputeTypical, Tolerant: true, Joined: map[string][]string{"stage": {"IV"}}}
 	addColumn := func(f fitted.Factor, mean, sd float64) {
 		n.Columns = append(n.Columns, fitted.Standardised{Column: fitted.Column{Factors: []fitted.Factor{f}}, Mean: mean, SD: sd})
 	}
@@ -28,7 +27,7 @@ func drawAnswer(scale fitted.Scale, numbers int, hidden ...int) analysis.Answer 
 		d.Variables = append(d.Variables, table.Variable{Name: fmt.Sprint("x", i), Unit: "mg/dl", Range: [2]float64{40, 200}, Step: 1})
 		addColumn(fitted.Factor{Variable: fmt.Sprint("x", i)}, 50, 10)
 	}
-	addColumn(fitted.Factor{Variable: "x0", Function: na.Indicator}, 0, 0.5)
+	addColumn(fitted.Factor{Variable: "x0", Function: table.ImputeIndicator}, 0, 0.5)
 	if scale == fitted.Class {
 		n.Levels = []string{"home", "ward", "dead"}
 	}

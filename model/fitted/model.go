@@ -11,7 +11,6 @@ import (
 
 	"consilium/internal/base/strict"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -73,7 +72,7 @@ type Factor struct {
 	Spline   *Spline `json:"spline,omitempty"`   // if the function is ns
 }
 
-func (f Factor) indicatesGap() bool { return f.Function == na.Indicator }
+func (f Factor) indicatesGap() bool { return f.Function == table.ImputeIndicator }
 
 // Coefficient is a column's weight. It is null where the study had no patients whose column is not 0, or all of them had the same
 // outcome.
@@ -160,7 +159,7 @@ func (m *Model) checkFactor(f Factor) error {
 			names = append(names, v.Name)
 		}
 		return unknown("variable", f.Variable, names)
-	case m.Network != nil && m.Offset == nil && f == Factor{Variable: f.Variable, Function: na.Indicator}:
+	case m.Network != nil && m.Offset == nil && f == Factor{Variable: f.Variable, Function: table.ImputeIndicator}:
 	case v.Levels != nil && !slices.Contains(v.Levels, f.Level):
 		return unknown("level of "+v.Name, f.Level, v.Levels)
 	case v.Levels == nil && f.Level != "" || v.Levels != nil && f.Function != "":

@@ -7,7 +7,6 @@ import (
 	"gonum.org/v1/gonum/floats"
 
 	"consilium/model/fitted"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -50,7 +49,7 @@ func hasOtherScale(v *table.Variable, sorted []float64, c fitted.Standardised) b
 
 	// Rounding to the dictionary's step leaves few values of a larger unit: creatinine in mg/dl becomes 0, 1 or 2 µmol/l. The step then
 	// has to show that the input is a measurement, and no value at all may reach the centre.
-	isFine := v.Range != reading.NoRange && centre >= minDistinct*v.Step
+	isFine := v.Range != table.NoRange && centre >= minDistinct*v.Step
 	largest := sorted[len(sorted)-1]
 	return isFine && low >= 0 && sorted[0] < largest && largest < centre && minRatio*median < centre && hasLowerMean(sorted, c)
 }

@@ -17,8 +17,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
-	"consilium/model/na"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -45,9 +43,9 @@ func run(t *testing.T, m *fitted.Model, rows *table.Table) output {
 		inputs[name] = make([]any, rows.Rows)
 		for i, x := range rows.Columns[name] {
 			switch {
-			case levels == nil && na.IsInvalid(x):
+			case levels == nil && table.IsInvalid(x):
 				inputs[name][i] = m.Dictionary.Find(name).Range[1] + 1
-			case na.IsInvalid(x):
+			case table.IsInvalid(x):
 				inputs[name][i] = "no level"
 			case levels == nil && !math.IsNaN(x):
 				inputs[name][i] = x
@@ -198,8 +196,8 @@ func TestWardInAnotherRuntime(t *testing.T) {
 	}
 
 	rows := together(hospitals)
-	copy(rows.Columns["hba1c"], []float64{math.NaN(), na.OutOfRange()})
-	copy(rows.Columns["smoker"][2:], []float64{math.NaN(), na.Invalid()})
+	copy(rows.Columns["hba1c"], []float64{math.NaN(), table.OutOfRange()})
+	copy(rows.Columns["smoker"][2:], []float64{math.NaN(), table.Invalid()})
 	same(t, fit(t, d, hospitals, "nnet(readmitted ~ age + smoker + log(hba1c), hidden = 2, rounds = 5, missing = 'typical')"), rows)
 	typical := fit(t, d, hospitals, "nnet(readmitted ~ age + smoker + hba1c, hidden = 2, rounds = 5, missing = 'typical')")
 	same(t, typical, rows)
@@ -232,8 +230,8 @@ func TestATolerantNetworkInAnotherRuntime(t *testing.T) {
 	for row := range inputs["age"] {
 		text += fmt.Sprintf("%v,%v,%v\n", inputs["age"][row], inputs["hba1c"][row], inputs["smoker"][row])
 	}
-	tolerance := &reading.Tolerance{Selecting: []string{"age"}, Predicts: true}
-	rows, _, err := table.Read([]byte(text), &table.Mapping{Lenient: true, Options: reading.Options{Tolerance: tolerance}}, m.Dictionary)
+	tolerance := &table.Tolerance{Selecting: []string{"age"}, Predicts: true}
+	rows, _, err := table.Read([]byte(text), &table.Mapping{Lenient: true, Options: table.Options{Tolerance: tolerance}}, m.Dictionary)
 	require.NoError(t, err)
 
 	got := runOn(t, m, inputs).Predictions
@@ -269,15 +267,15 @@ func TestAJoinedNeighbourInAnotherRuntime(t *testing.T) {
 func TestIndicatorsOfGapsAndTheCutoffInAnotherRuntime(t *testing.T) {
 	d, err := table.ParseDictionary([]byte("[variable]\ndose = { range = [-4294967296, 4294967296] }\nward = { levels = ['east', 'west'] }"))
 	require.NoError(t, err)
-	network := &fitted.Network{Weights: []float64{0.1, 0.5, -0.7, 0.3, 0.9}, Missing: na.Mean, Tolerant: true, Cutoff: 4}
+	network := &fitted.Network{Weights: []float64{0.1, 0.5, -0.7, 0.3, 0.9}, Missing: table.ImputeMean, Tolerant: true, Cutoff: 4}
 	for _, f := range []fitted.Factor{
-		{Variable: "dose"}, {Variable: "dose", Function: na.Indicator}, {Variable: "ward", Level: "west"}, {Variable: "ward", Function: na.Indicator},
+		{Variable: "dose"}, {Variable: "dose", Function: table.ImputeIndicator}, {Variable: "ward", Level: "west"}, {Variable: "ward", Function: table.ImputeIndicator},
 	} {
 		network.Columns = append(network.Columns, fitted.Standardised{Column: fitted.Column{Factors: []fitted.Factor{f}}, Mean: 0.25, SD: 0.5})
 	}
 	m := &fitted.Model{Scale: fitted.Value, Network: network, Dictionary: d}
 
-	options := reading.Options{Tolerance: &reading.Tolerance{Predicts: true}}
+	options := table.Options{Tolerance: &table.Tolerance{Predicts: true}}
 	text := "dose,ward\n1,east\n1e6,west\n-1e12,east\nNA,west\n1,annex\n"
 	rows, _, err := table.Read([]byte(text), &table.Mapping{Lenient: true, Options: options}, d)
 	require.NoError(t, err)

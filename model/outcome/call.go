@@ -7,8 +7,8 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
+	"consilium/model/table"
 )
 
 // This file chooses the method of --outcome, and writes its call of nnet.
@@ -157,7 +157,7 @@ func (r Request) sets(names ...string) bool {
 func (r Request) firstOptions(decay float64) []nnetcall.Option {
 	options := []nnetcall.Option{{Name: "decay", Value: strconv.FormatFloat(decay, 'f', -1, 64)}}
 	if r.Rows != CompleteRows {
-		options = append(options, quoted("missing", na.Typical))
+		options = append(options, quoted("missing", table.ImputeTypical))
 	}
 	return append(options, r.hiddenLayer()...)
 }

@@ -9,7 +9,6 @@ import (
 
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
-	"consilium/model/heading"
 	"consilium/model/screening"
 	"consilium/model/table"
 )
@@ -19,7 +18,7 @@ func (m *Model) readWithout() error {
 	for _, name := range m.spec.Without {
 		name = strings.Trim(name, "` ")
 		v := m.findVariable(name)
-		left := cmp.Or(FindLeftOut(m.LeftOut, name), FindLeftOut(m.LeftOut, heading.WithoutTwinNumber(name)))
+		left := cmp.Or(FindLeftOut(m.LeftOut, name), FindLeftOut(m.LeftOut, table.WithoutTwinNumber(name)))
 		switch {
 		case name == "":
 			return errors.New("--without has an empty name: separate the columns by single commas")
@@ -153,7 +152,7 @@ func FindLeftOut(left []table.LeftOut, name string) *table.LeftOut {
 		return strings.EqualFold(l.Column, name) || table.PlainName(l.Column, "_") == table.PlainName(name, "_")
 	})
 	if at < 0 {
-		at = slices.IndexFunc(left, func(l table.LeftOut) bool { return heading.VariableName(l.Column) == strings.ToLower(name) })
+		at = slices.IndexFunc(left, func(l table.LeftOut) bool { return table.VariableName(l.Column) == strings.ToLower(name) })
 	}
 	if at < 0 {
 		return nil

@@ -11,9 +11,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
-	"consilium/model/reading"
 	"consilium/model/screening"
 	"consilium/model/table"
 )
@@ -82,7 +80,7 @@ func (m *Model) DescribePaddedCodes(input string) string {
 
 func (m *Model) hasUnlisted(input string) bool {
 	return slices.ContainsFunc(m.Tables, func(t *table.Table) bool {
-		return slices.Contains(t.Replaced[input], reading.Unknown) || slices.ContainsFunc(t.Columns[input], na.IsInvalid)
+		return slices.Contains(t.Replaced[input], table.Unknown) || slices.ContainsFunc(t.Columns[input], table.IsInvalid)
 	})
 }
 

@@ -13,12 +13,12 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/nnetcall"
-	"consilium/model/reading"
+	"consilium/model/table"
 )
 
 // DraftOptions returns what the draft of a dictionary needs to know about questions. It skips those that cannot be parsed.
-func DraftOptions(questions []string) reading.Options {
-	var options reading.Options
+func DraftOptions(questions []string) table.Options {
+	var options table.Options
 	for _, text := range questions {
 		options.HasDot = options.HasDot || uses(text, ".")
 
@@ -44,7 +44,7 @@ func DraftOptions(questions []string) reading.Options {
 var factors = []string{"factor", "as.factor", "ordered", "as.ordered"}
 
 // ofNetwork returns the outcome of a call of nnet, if it is written y, factor(y) or Surv(time, y).
-func ofNetwork(question string) (o reading.Outcome, found bool) {
+func ofNetwork(question string) (o table.Outcome, found bool) {
 	call, _ := nnetcall.Read(question)
 	left := call.Outcome
 	switch {
@@ -59,7 +59,7 @@ func ofNetwork(question string) (o reading.Outcome, found bool) {
 }
 
 // usesOtherwise reports whether a question uses an outcome's column, but not as that same outcome of a network.
-func usesOtherwise(question string, o reading.Outcome) bool {
+func usesOtherwise(question string, o table.Outcome) bool {
 	if own, found := ofNetwork(question); found && own == o {
 		return false
 	}

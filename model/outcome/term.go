@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"consilium/model/formula"
-	"consilium/model/heading"
+	"consilium/model/table"
 )
 
 // Term returns the left side of the formula for the value of --outcome, given the headers of the tables. The value is a header, or else a
@@ -17,18 +17,18 @@ func Term(typed string, headers []string) string {
 		return asName
 	}
 
-	own := heading.Parse(text)
-	byName := map[string][]heading.Heading{}
+	own := table.ParseHeading(text)
+	byName := map[string][]table.Heading{}
 	for _, header := range headers {
-		h := heading.Parse(header)
+		h := table.ParseHeading(header)
 		byName[h.Name] = append(byName[h.Name], h)
 	}
 
 	similar := byName[own.Name]
-	isSame := func(h heading.Heading) bool {
-		return h.Signs == own.Signs && (own.Unit == "" || heading.SameUnit(h.Unit, own.Unit))
+	isSame := func(h table.Heading) bool {
+		return h.Signs == own.Signs && (own.Unit == "" || table.SameUnit(h.Unit, own.Unit))
 	}
-	isUnknown := func(name string) bool { return byName[heading.VariableName(name)] == nil }
+	isUnknown := func(name string) bool { return byName[table.VariableName(name)] == nil }
 	switch {
 	case slices.ContainsFunc(similar, isSame):
 		return asName

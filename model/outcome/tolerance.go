@@ -6,7 +6,7 @@ import (
 
 	"consilium/model/formula"
 	"consilium/model/nnetcall"
-	"consilium/model/reading"
+	"consilium/model/table"
 )
 
 // Selection has the keys of a study that choose its patients.
@@ -18,14 +18,14 @@ type Selection struct {
 // ToleranceOf returns how nodes and rehearsals read a table for a network with tolerant = TRUE or adaptive = TRUE, or nil for any other
 // questions. It is also nil if all variables have to be complete, since a value that became a gap would then cost its row without a
 // decision.
-func ToleranceOf(questions []string, s Selection) *reading.Tolerance {
+func ToleranceOf(questions []string, s Selection) *table.Tolerance {
 	call, _ := nnetcall.Only(questions)
 	isPrivate := call.IsTrue("adaptive")
 	if !call.IsTrue("tolerant") && !isPrivate || s.Complete == true {
 		return nil
 	}
 
-	t := &reading.Tolerance{Outcome: call.Outcome.Names(), Population: s.Population, IsPrivate: isPrivate}
+	t := &table.Tolerance{Outcome: call.Outcome.Names(), Population: s.Population, IsPrivate: isPrivate}
 	if subset, has := call.Arguments["subset"]; has {
 		t.Selecting = subset.Names()
 	}
@@ -39,9 +39,9 @@ func ToleranceOf(questions []string, s Selection) *reading.Tolerance {
 	t.Times = times
 	switch {
 	case event.Kind == formula.Operator && slices.Contains([]string{"==", "!=", "<", "<=", ">", ">=", "and", "or", "not"}, event.Text):
-		t.Role = reading.AsCompared
+		t.Role = table.AsCompared
 	case isClass:
-		t.Role = reading.AsClasses
+		t.Role = table.AsClasses
 	}
 	return t
 }

@@ -4,18 +4,18 @@ import (
 	"reflect"
 	"testing"
 
-	"consilium/model/reading"
+	"consilium/model/table"
 )
 
 func TestToleranceOf(t *testing.T) {
 	const options = " ~ ., tolerant = T"
-	for call, want := range map[string]*reading.Tolerance{
+	for call, want := range map[string]*table.Tolerance{
 		"y ~ .":                   nil,
 		"y ~ ., tolerant = FALSE": nil,
 		"log(y)" + options:        {Outcome: []string{"y"}, Event: "log(y)"},
-		"factor(y)" + options:     {Outcome: []string{"y"}, Event: "y", Role: reading.AsClasses},
-		"I(y > 7)" + options:      {Outcome: []string{"y"}, Event: "(y > 7)", Role: reading.AsCompared},
-		"Surv(t, y)" + options:    {Outcome: []string{"t", "y"}, Event: "y", Role: reading.AsClasses, Times: []string{"t"}},
+		"factor(y)" + options:     {Outcome: []string{"y"}, Event: "y", Role: table.AsClasses},
+		"I(y > 7)" + options:      {Outcome: []string{"y"}, Event: "(y > 7)", Role: table.AsCompared},
+		"Surv(t, y)" + options:    {Outcome: []string{"t", "y"}, Event: "y", Role: table.AsClasses, Times: []string{"t"}},
 
 		"y" + options + ", subset = age > 17": {Outcome: []string{"y"}, Event: "y", Selecting: []string{"age"}},
 	} {

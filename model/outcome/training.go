@@ -6,17 +6,17 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/nnetcall"
-	"consilium/model/reading"
+	"consilium/model/table"
 )
 
 // TrainingOf returns how nodes and rehearsals read a table for some questions, or nil unless all of them are networks. used has their
 // variables, or is nil if no dictionary has said yet what a dot stands for.
-func TrainingOf(questions, used []string) *reading.Training {
+func TrainingOf(questions, used []string) *table.Training {
 	if len(questions) == 0 {
 		return nil
 	}
 
-	training := &reading.Training{Used: used}
+	training := &table.Training{Used: used}
 	for _, text := range questions {
 		call, isNetwork := nnetcall.Read(text)
 		if !isNetwork {

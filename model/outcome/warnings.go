@@ -10,7 +10,6 @@ import (
 
 	"consilium/model/analysis/result"
 	"consilium/model/formula"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -19,7 +18,7 @@ const maxCodes = 10
 
 // Warnings returns sentences on networks that fit a few whole values as a quantity, or that get a class which none of the tables'
 // patients has. The tables share one dictionary. drafted says that it is drafted anew for each question, and so cannot be edited.
-func Warnings(outcomes []reading.Outcome, tables []*table.Table, drafted bool) (sentences []string) {
+func Warnings(outcomes []table.Outcome, tables []*table.Table, drafted bool) (sentences []string) {
 	for _, o := range outcomes {
 		v := tables[0].Dictionary.Find(o.Name)
 		if v == nil || v.Levels != nil || isBinary(v) {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -54,5 +53,5 @@ func namesOnlyCentres(v *table.Variable, isMostlyReplaced bool) bool {
 
 // IsOwnCentre reports whether a draft has left out a column because all its rows name the drafting hospital.
 func IsOwnCentre(l table.LeftOut) bool {
-	return strings.HasPrefix(l.Why, reading.Constant) && centreName.MatchString(table.PlainName(l.Column, ""))
+	return strings.HasPrefix(l.Why, table.ConstantReason) && centreName.MatchString(table.PlainName(l.Column, ""))
 }

@@ -14,7 +14,6 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -24,9 +23,9 @@ const File = "out-of-range.txt"
 // Test returns a function that reports whether a value of v is outside its range, or is none of its levels.
 func Test(v *table.Variable) func(float64) bool {
 	if v.Levels != nil && v.Value == nil {
-		return na.IsInvalid
+		return table.IsInvalid
 	}
-	return na.IsOutOfRange
+	return table.IsOutOfRange
 }
 
 // Describe returns sentences for lay readers about the named variables, or nil if all their values are in range.
@@ -39,7 +38,7 @@ func Describe(t *table.Table, variables []string) []string {
 
 func describeUnused(t *table.Table, variables []string) (sentences []string) {
 	for _, v := range t.Dictionary.Entries(variables) {
-		n := na.Count(t.Columns[v.Name], Test(t.Dictionary.Find(v.Name)))
+		n := table.CountValues(t.Columns[v.Name], Test(t.Dictionary.Find(v.Name)))
 		if n == 0 {
 			continue
 		}

@@ -8,8 +8,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/result"
-	"consilium/model/na"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -29,22 +27,22 @@ const RareLevels = "A study with differential privacy lists only the answers tha
 // Suspects returns those of some variables that are replaced for over a tenth of the patients with a value, unless these are very few.
 func Suspects(t *table.Table, variables []string) (all []Suspect) {
 	for _, v := range t.Dictionary.Entries(variables) {
-		replaced := countFates(t, v.Name, reading.Fate.IsSuspect)
+		replaced := countFates(t, v.Name, table.Fate.IsSuspect)
 		if replaced < result.MinCount {
 			continue
 		}
 
 		hasValue := func(row int) bool { return !math.IsNaN(t.Columns[v.Name][row]) || t.Replaced[v.Name][row].IsSuspect() }
 		if 10*replaced > t.CountPatients(hasValue) {
-			sharesLevel := v.Levels != nil && na.Count(t.Columns[v.Name], math.IsNaN) < t.Rows
-			all = append(all, Suspect{v.Name, replaced, sharesLevel && slices.Equal(t.Dictionary.Missing, reading.FixedMissing)})
+			sharesLevel := v.Levels != nil && table.CountValues(t.Columns[v.Name], math.IsNaN) < t.Rows
+			all = append(all, Suspect{v.Name, replaced, sharesLevel && slices.Equal(t.Dictionary.Missing, table.FixedMissing)})
 		}
 	}
 	return all
 }
 
 // countFates counts the patients with a value of a variable whose fate passes a test.
-func countFates(t *table.Table, variable string, is func(reading.Fate) bool) int {
+func countFates(t *table.Table, variable string, is func(table.Fate) bool) int {
 	fates := t.Replaced[variable]
 	if fates == nil {
 		return 0
@@ -57,7 +55,7 @@ func IsReplacedHeap(f table.Finding) bool { return f.Implausible && f.Rows > 0 }
 
 // IsLoneLevel reports whether a finding warns of a binary input that a table may write as "yes" or nothing.
 func IsLoneLevel(f table.Finding) bool {
-	return f.Implausible && strings.HasPrefix(f.Message, reading.LoneLevel)
+	return f.Implausible && strings.HasPrefix(f.Message, table.LoneLevelMessage)
 }
 
 func label(v table.Entry) string { return words.Capital(cmp.Or(v.Label, v.Name)) }

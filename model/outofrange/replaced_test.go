@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -40,7 +39,7 @@ sex   = { levels = ["female", "male"] }`))
 			text += fmt.Sprintf("%v,%v,%v,%v\n", p.age, p.pulse, p.crea, p.sex)
 		}
 
-		rows, _, err := table.Read([]byte(text), &table.Mapping{Options: reading.Options{Tolerance: &reading.Tolerance{}}}, d)
+		rows, _, err := table.Read([]byte(text), &table.Mapping{Options: table.Options{Tolerance: &table.Tolerance{}}}, d)
 		require.NoError(t, err)
 		if got := strings.Join(Describe(rows, nil), "\n"); !strings.HasPrefix(got, c.first) || c.first == "" && got != "" {
 			t.Errorf("%s: got\n%s\nwant it to begin with %q", name, got, c.first)
@@ -74,11 +73,11 @@ func TestEachColumnIsNamedOnceWithItsCause(t *testing.T) {
 		d, err := table.ParseDictionary([]byte("[variable]\n" + c.column + " = " + c.variable))
 		require.NoError(t, err)
 		if c.isPrivate {
-			d.Missing = reading.FixedMissing
+			d.Missing = table.FixedMissing
 		}
 		m, err := table.ParseMapping([]byte(c.mapping))
 		require.NoError(t, err)
-		m.Options.Tolerance = &reading.Tolerance{}
+		m.Options.Tolerance = &table.Tolerance{}
 		cells := strings.Fields(c.column + strings.Repeat(" 10 11 12 ", 30) + c.further)
 		rows, report, err := table.Read([]byte(strings.Join(cells, "\n")+"\n"), m, d)
 		require.NoError(t, err)

@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/na"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -23,16 +21,16 @@ const (
 
 // fateSentences introduce the variables with each fate. brief follows a doubt about a single variable.
 var fateSentences = []struct {
-	fate        reading.Fate
+	fate        table.Fate
 	text, brief string
 }{
-	{reading.Dropped, "Where most numbers lie outside the study's range, all are replaced as if they were missing.", "All count as missing."},
-	{reading.Unknown, "Answers that the study does not list are replaced as if they were missing.", "Other answers count as missing."},
-	{reading.Nearest, "Numbers outside the study's range are replaced by the nearest permitted number.",
+	{table.Dropped, "Where most numbers lie outside the study's range, all are replaced as if they were missing.", "All count as missing."},
+	{table.Unknown, "Answers that the study does not list are replaced as if they were missing.", "Other answers count as missing."},
+	{table.Nearest, "Numbers outside the study's range are replaced by the nearest permitted number.",
 		"Numbers outside the range become the nearest permitted one."},
-	{reading.Code, "Codes such as 999 are replaced as if they were missing.", ""},
-	{reading.Limit, "Values such as “> 89” are replaced by that limit.", ""},
-	{reading.Recorded, "Outcomes outside the study's range are used as they are.", ""},
+	{table.MissingCode, "Codes such as 999 are replaced as if they were missing.", ""},
+	{table.AtLimit, "Values such as “> 89” are replaced by that limit.", ""},
+	{table.AsRecorded, "Outcomes outside the study's range are used as they are.", ""},
 }
 
 // describeReplaced returns lines on the replaced values of some variables.
@@ -41,13 +39,13 @@ func describeReplaced(t *table.Table, variables []string) (lines []string) {
 	for _, v := range t.Dictionary.Entries(variables) {
 		doubt, advice := describeDoubt(t, v)
 		for _, f := range fateSentences {
-			n := countFates(t, v.Name, func(fate reading.Fate) bool { return fate == f.fate })
+			n := countFates(t, v.Name, func(fate table.Fate) bool { return fate == f.fate })
 			count := fmt.Sprintf("%s: %s.", label(v), words.Count(n, "patient"))
 			switch {
 			case n == 0:
 			case doubt != "" && f.brief != "":
 				doubt += " " + f.brief
-			case f.fate == reading.Nearest && n <= maxSingle:
+			case f.fate == table.Nearest && n <= maxSingle:
 				parts[singleNumbers] = append(parts[singleNumbers], count)
 			default:
 				parts[f.text] = append(parts[f.text], count)
@@ -84,7 +82,7 @@ func describeReplaced(t *table.Table, variables []string) (lines []string) {
 // describeDoubt returns the likeliest cause of a variable's replaced values, with the sentence that goes with it. Both are "" if the
 // values are only the tails that any draft misses.
 func describeDoubt(t *table.Table, v table.Entry) (doubt, advice string) {
-	replaced := countFates(t, v.Name, reading.Fate.IsSuspect)
+	replaced := countFates(t, v.Name, table.Fate.IsSuspect)
 	if replaced == 0 {
 		return "", ""
 	}
@@ -107,7 +105,7 @@ func describeDoubt(t *table.Table, v table.Entry) (doubt, advice string) {
 		return many + " " + code, adviceOnColumns
 
 	// Further codes beside 0, 1, 2 and 9 may be the highest grades, and so matter however few patients have them.
-	case na.ShortCodes(levels) != nil && 2*replaced <= t.CountPatients(nil):
+	case table.ShortCodes(levels) != nil && 2*replaced <= t.CountPatients(nil):
 		return fmt.Sprintf("%s: the study lists only the codes %s. Your table has others for %s.", label(v), words.And(levels),
 			words.Count(replaced, "patient")), adviceOnCodes
 	case suspects == nil:

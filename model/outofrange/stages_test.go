@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -15,7 +14,7 @@ func readStaged(t *testing.T, rows string) *table.Table {
 	d, err := table.ParseDictionary([]byte("[variable]\nstage = { levels = ['0', '1', '2', '9'] }\nspread = { levels = ['no', 'yes'] }"))
 	require.NoError(t, err)
 
-	m := &table.Mapping{Options: reading.Options{Tolerance: &reading.Tolerance{}}}
+	m := &table.Mapping{Options: table.Options{Tolerance: &table.Tolerance{}}}
 	read, _, err := table.Read([]byte("stage,spread\n"+rows), m, d)
 	require.NoError(t, err)
 	return read

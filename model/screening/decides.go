@@ -8,7 +8,6 @@ import (
 
 	"gonum.org/v1/gonum/stat"
 
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -114,7 +113,7 @@ func (y target) isDecidedByGroups(groups []float64, minShare float64) bool {
 func (y target) isDecidedByAbsence(x []float64) bool {
 	isAbsent := make([]float64, len(x))
 	for row, value := range x {
-		if na.IsGap(value) {
+		if table.IsGap(value) {
 			isAbsent[row] = 1
 		}
 	}
@@ -183,14 +182,14 @@ func poolRareLevels(x []float64) []float64 {
 
 	rows := map[uint64]int{}
 	for _, level := range x {
-		rows[na.Bits(level)]++
+		rows[table.ValueBits(level)]++
 	}
 
 	pooled := slices.Clone(x)
 	for row, level := range x {
-		if na.IsGap(level) {
+		if table.IsGap(level) {
 			pooled[row] = missing
-		} else if na.IsInvalid(level) || rows[na.Bits(level)] < minLevel {
+		} else if table.IsInvalid(level) || rows[table.ValueBits(level)] < minLevel {
 			pooled[row] = rare
 		}
 	}

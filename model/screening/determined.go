@@ -7,8 +7,6 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/model/na"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -180,7 +178,7 @@ func poolInputs(names []string, tables []*table.Table) (all []pooledInput) {
 		in := pooledInput{Variable: tables[0].Dictionary.Find(name)}
 		for _, t := range tables {
 			for row, x := range t.Columns[name][:min(len(t.Columns[name]), maxScreenedRows/len(tables))] {
-				if fates := t.Replaced[name]; fates != nil && fates[row] != reading.Valid {
+				if fates := t.Replaced[name]; fates != nil && fates[row] != table.Valid {
 					x = math.NaN()
 				}
 				in.values = append(in.values, x)
@@ -197,7 +195,9 @@ func poolInputs(names []string, tables []*table.Table) (all []pooledInput) {
 // mostlyComplete returns as many inputs as leave half of the rows complete, with those rows alone.
 func mostlyComplete(all []pooledInput) (kept []pooledInput) {
 	byGaps := slices.Clone(all)
-	slices.SortStableFunc(byGaps, func(a, b pooledInput) int { return na.Count(a.values, math.IsNaN) - na.Count(b.values, math.IsNaN) })
+	slices.SortStableFunc(byGaps, func(a, b pooledInput) int {
+		return table.CountValues(a.values, math.IsNaN) - table.CountValues(b.values, math.IsNaN)
+	})
 
 	incomplete := map[int]bool{}
 	fits := map[string]bool{}
@@ -261,7 +261,7 @@ func (in pooledInput) shareOfFlag() float64 {
 func (in pooledInput) levelsByFrequency() (levels []int) {
 	counts := make([]int, len(in.Levels))
 	for level := range counts {
-		counts[level] = na.Count(in.values, func(x float64) bool { return x == float64(level) })
+		counts[level] = table.CountValues(in.values, func(x float64) bool { return x == float64(level) })
 		if counts[level] > 0 {
 			levels = append(levels, level)
 		}

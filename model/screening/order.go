@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -52,7 +51,7 @@ func compareRungs(a, b rung) int {
 // withoutUnknownCodes removes the ranks 9 and 99 from a short scale, in which they mean unknown. A Gleason score keeps its 9.
 func withoutUnknownCodes(rungs []rung) []rung {
 	known := slices.DeleteFunc(slices.Clone(rungs), func(r rung) bool { return (r.low == 9 || r.low == 99) && r.high <= r.low })
-	if slices.ContainsFunc(known, func(r rung) bool { return max(r.low, r.high) > na.MaxShortCode }) {
+	if slices.ContainsFunc(known, func(r rung) bool { return max(r.low, r.high) > table.MaxShortCode }) {
 		return rungs
 	}
 	return known
@@ -61,7 +60,7 @@ func withoutUnknownCodes(rungs []rung) []rung {
 // readCodes returns all levels if they are codes such as 0, 1, 2 and 9. A draft makes a category of these whatever its name, although
 // they may be a quantity.
 func readCodes(levels []string) (rungs []rung) {
-	for i, code := range na.ShortCodes(levels) {
+	for i, code := range table.ShortCodes(levels) {
 		rungs = append(rungs, rung{level: levels[i], low: code})
 	}
 	return rungs

@@ -10,7 +10,6 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -57,7 +56,7 @@ func TestLeaksAreToldFromStrongPredictors(t *testing.T) {
 		want  string
 	}{
 		"a cause of death":          {category, func(p patient) float64 { return either(p.died == 1, math.Floor(3*p.u), gap) }, byAbsence},
-		"a cause that is no level":  {category, func(p patient) float64 { return either(p.died == 1, na.Invalid(), gap) }, byAbsence},
+		"a cause that is no level":  {category, func(p patient) float64 { return either(p.died == 1, table.Invalid(), gap) }, byAbsence},
 		"an incomplete cause":       {category, func(p patient) float64 { return either(p.died == 1 && p.u < 0.7, 0, gap) }, byAbsence},
 		"a score of the survivors":  {number, func(p patient) float64 { return either(p.died == 0, p.z, gap) }, byAbsence},
 		"a destination":             {category, func(p patient) float64 { return either(p.died == 1 && p.u < 0.88, 2, either(p.z > 0, 1, 0)) }, byValue},
@@ -167,7 +166,7 @@ func TestARowNumberNeedsItsNameAndDistinctWholeValues(t *testing.T) {
 		want   bool
 	}{
 		{"X", 1, []float64{7, 2, 9}, true},
-		{"Unnamed: 0", 1, []float64{7, na.OutOfRange(), na.OutOfRange()}, true},
+		{"Unnamed: 0", 1, []float64{7, table.OutOfRange(), table.OutOfRange()}, true},
 		{"...1", 1, []float64{7, 2, 9}, true},
 		{"X", 1, []float64{7, 2, 7}, false},
 		{"X", 0.1, []float64{7.5, 2, 9}, false},

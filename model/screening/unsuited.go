@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"slices"
 
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -23,7 +22,7 @@ func Unsuited(v *table.Variable, tables []*table.Table) string {
 
 	// A draft without ranges has no steps either.
 	hasFraction := func(x float64) bool { return math.Abs(x-math.Round(x)) > 0 }
-	isWhole := v.Step == 1 || v.Range == reading.NoRange && !slices.ContainsFunc(pool(tables, v.Name), hasFraction)
+	isWhole := v.Step == 1 || v.Range == table.NoRange && !slices.ContainsFunc(pool(tables, v.Name), hasFraction)
 
 	switch {
 	case v.Date:

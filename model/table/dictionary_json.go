@@ -9,8 +9,6 @@ import (
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
-
-	"consilium/model/heading"
 )
 
 // dictionaryJSON is a dictionary as a model's JSON file embeds it, so that predictions read new patients as the training did. Its
@@ -121,7 +119,7 @@ func (d *Dictionary) UnmarshalJSON(data []byte) error {
 
 	seen := map[string]bool{}
 	for i, v := range in.Variables {
-		if v.Name == "" || strings.ContainsFunc(v.Name, heading.IsControl) {
+		if v.Name == "" || strings.ContainsFunc(v.Name, IsControl) {
 			return fmt.Errorf("variable %q: its name is empty or contains a control character", v.Name)
 		}
 

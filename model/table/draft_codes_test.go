@@ -6,14 +6,13 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
 )
 
 // networkOptions are those of a draft for nnet(y ~ .).
-var networkOptions = reading.Options{HasDot: true, Training: &reading.Training{}, Named: []string{"y"}}
+var networkOptions = Options{HasDot: true, Training: &Training{}, Named: []string{"y"}}
 
 // draftColumn returns what a draft makes of a column of 300 rows, or nil if it leaves the column out.
-func draftColumn(t *testing.T, options reading.Options, header string, cell func(row int) string) *Variable {
+func draftColumn(t *testing.T, options Options, header string, cell func(row int) string) *Variable {
 	t.Helper()
 	m := fileWith(t, "ward.csv", invent("y;"+header, 300, func(i int) string { return fmt.Sprint(i%2, ";", cell(i)) }))
 	m.Options = options
@@ -94,14 +93,14 @@ func TestPeoplesNamesAreNoLevels(t *testing.T) {
 	for header := range strings.SplitSeq("patient_last_name|PatientSurname|pt_name|Name of patient|next_of_kin_name|xyz_name|lname|"+
 		"Familienname|attending_physician|primer_apellido|name_2|Nachname_Patient|SURNAME_AT_BIRTH|lastname_txt|cognome_paziente|"+
 		"nombre_paciente|last_nm|patient_last|Hausarzt|referring_md|latest_name|steward_name|next_of_kin|EmergencyContact", "|") {
-		if v := draftColumn(t, reading.Options{}, header, names); v != nil {
+		if v := draftColumn(t, Options{}, header, names); v != nil {
 			t.Errorf("%s has the levels %v", header, v.Levels)
 		}
 	}
-	if v := draftColumn(t, reading.Options{}, "seen_by", inTurn("Dr. Meier|Dr. Rossi")); v != nil {
+	if v := draftColumn(t, Options{}, "seen_by", inTurn("Dr. Meier|Dr. Rossi")); v != nil {
 		t.Errorf("seen_by has the levels %v", v.Levels)
 	}
-	if v := draftColumn(t, reading.Options{Named: []string{"doctor_name"}}, "doctor_name", names); v != nil {
+	if v := draftColumn(t, Options{Named: []string{"doctor_name"}}, "doctor_name", names); v != nil {
 		t.Errorf("doctor_name, which y ~ . - doctor_name names, has the levels %v", v.Levels)
 	}
 
@@ -109,11 +108,11 @@ func TestPeoplesNamesAreNoLevels(t *testing.T) {
 		"drug_name": "Aspirin|Heparin", "HospitalName": "North|South", "has_last_name": "yes|no", "surgeon": "junior|senior", "title": "Mr|Mrs",
 		"drug_nm": "Aspirin|Heparin", "Notarzt": "Ja|Nein", "therapy_first": "Surgery|Radiation",
 	} {
-		if got := typeOf(draftColumn(t, reading.Options{}, header, inTurn(levels))); got != "category" {
+		if got := typeOf(draftColumn(t, Options{}, header, inTurn(levels))); got != "category" {
 			t.Errorf("%s: got %s, want a category", header, got)
 		}
 	}
-	if got := typeOf(draftColumn(t, reading.Options{Named: []string{"xyz_name"}}, "xyz_name", names)); got != "category" {
+	if got := typeOf(draftColumn(t, Options{Named: []string{"xyz_name"}}, "xyz_name", names)); got != "category" {
 		t.Errorf("a column that the question names: got %s, want a category", got)
 	}
 }
@@ -136,10 +135,10 @@ func TestRangesLeaveAMargin(t *testing.T) {
 		"codes":               {between(2, 9, "%d"), [2]float64{1, 10}, [2]float64{1, 10}},
 		"dates":               {between(1971, 1979, "%d-06-01"), [2]float64{365, 3652}, [2]float64{-365, 4383}},
 	} {
-		if got := draftColumn(t, reading.Options{}, "x", c.cell).Range; got != c.tight {
+		if got := draftColumn(t, Options{}, "x", c.cell).Range; got != c.tight {
 			t.Errorf("%s: without a margin, got %v, want %v", name, got, c.tight)
 		}
-		if got := draftColumn(t, reading.Options{LeavesMargin: true}, "x", c.cell).Range; got != c.wide {
+		if got := draftColumn(t, Options{LeavesMargin: true}, "x", c.cell).Range; got != c.wide {
 			t.Errorf("%s: got %v, want %v", name, got, c.wide)
 		}
 	}
@@ -161,7 +160,7 @@ func TestFewCodesBecomeLevelsForATolerantNetwork(t *testing.T) {
 		}
 	}
 	for i, c := range []struct {
-		options reading.Options
+		options Options
 		cell    func(int) string
 		want    string // the levels, or "" for a number
 	}{

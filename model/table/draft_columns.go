@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"consilium/model/heading"
 )
 
 // This file finds the columns that several tables have in common.
@@ -15,7 +13,7 @@ import (
 // candidate is a column that may become a variable.
 type candidate struct {
 	name   string
-	sought heading.Variable
+	sought SoughtVariable
 	in     []*profile // by table; nil if a table has no such column
 	doubt  string     // why a table's similar column was not taken, or ""
 }
@@ -24,7 +22,7 @@ type candidate struct {
 type draftedColumn struct {
 	*profile
 	header string // or the name that table.toml gives it
-	sought heading.Variable
+	sought SoughtVariable
 }
 
 // findCandidates pairs the columns of all tables.
@@ -64,8 +62,8 @@ func (d *drafter) usableColumns(table int) (columns []draftedColumn, err error) 
 		case d.options.Refuses != nil && d.options.Refuses(p.name):
 			d.leaveOut(cmp.Or(mapped[p.name], p.name), "policy.toml refuses it")
 		default:
-			h := heading.Parse(cmp.Or(mapped[p.name], p.name))
-			sought := heading.Variable{Name: cmp.Or(mapped[p.name], h.Name), Label: h.Label, Unit: h.Unit}
+			h := ParseHeading(cmp.Or(mapped[p.name], p.name))
+			sought := SoughtVariable{Name: cmp.Or(mapped[p.name], h.Name), Label: h.Label, Unit: h.Unit}
 			columns = append(columns, draftedColumn{p, h.Text, sought})
 		}
 	}
@@ -74,7 +72,7 @@ func (d *drafter) usableColumns(table int) (columns []draftedColumn, err error) 
 
 // join adds a table's columns to the candidates that they match, and makes candidates of the others.
 func (d *drafter) join(table int, columns []draftedColumn) {
-	var variables []heading.Variable
+	var variables []SoughtVariable
 	for _, c := range d.candidates {
 		variables = append(variables, c.sought)
 	}
@@ -84,9 +82,9 @@ func (d *drafter) join(table int, columns []draftedColumn) {
 	}
 
 	isJoined := map[int]bool{}
-	for i, match := range heading.Pair(variables, headers, heading.OtherUnit) {
+	for i, match := range PairHeadings(variables, headers, OtherUnit) {
 		c := d.candidates[i]
-		if match.IsAmbiguous || match.Closeness > heading.Overqualified {
+		if match.IsAmbiguous || match.Closeness > Overqualified {
 			c.doubt = cmp.Or(c.doubt, c.describeDoubt(match, headers, d.mappings[table].Source()))
 			continue
 		}
@@ -94,7 +92,7 @@ func (d *drafter) join(table int, columns []draftedColumn) {
 		column := columns[match.Columns[0]]
 		isJoined[match.Columns[0]] = true
 		c.in[table] = column.profile
-		if match.Closeness == heading.Overqualified { // the further tables must not have yet another unit
+		if match.Closeness == Overqualified { // the further tables must not have yet another unit
 			c.sought = column.sought
 		}
 	}
@@ -126,10 +124,10 @@ func (d *drafter) ownersOfNames(headers []string) map[string]string {
 const writeMapping = ": write a dictionary and a table.toml to say how to read it"
 
 // describeDoubt says why a candidate gets none of a table's columns with its name. It returns "" if there is no such column.
-func (c *candidate) describeDoubt(match heading.Match, headers []string, source string) string {
+func (c *candidate) describeDoubt(match HeadingMatch, headers []string, source string) string {
 	var similar []string
 	for _, at := range match.Columns {
-		if heading.VariableName(headers[at]) == heading.VariableName(c.sought.Name) {
+		if VariableName(headers[at]) == VariableName(c.sought.Name) {
 			similar = append(similar, headers[at])
 		}
 	}
@@ -141,7 +139,7 @@ func (c *candidate) describeDoubt(match heading.Match, headers []string, source 
 		return fmt.Sprintf("in %s, %s%s", source, describeAmbiguity(similar), writeMapping)
 	}
 	own := c.sought.Heading()
-	other := heading.Parse(similar[0])
+	other := ParseHeading(similar[0])
 	return fmt.Sprintf("it is in %s, and in %s in %s%s", own.Signs+own.Unit, other.Signs+other.Unit, source, writeMapping)
 }
 

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"consilium/model/heading"
 )
 
 // oppositeLevels suggests a word for the empty cells beside a lone level.
@@ -16,7 +14,7 @@ var oppositeLevels = map[string]string{"1": "0", "0": "1", "true": "false", "y":
 // column is left out: for an outcome the question of [loader.checkLoneLevels], and else the given reason.
 func (d *drafter) draftLoneLevel(v *Variable, p *profile, why string) string {
 	isOutcome := d.options.Training != nil && slices.ContainsFunc(d.options.Training.Decisive, func(name string) bool {
-		return strings.EqualFold(name, v.Name) || heading.VariableName(name) == heading.VariableName(p.name)
+		return strings.EqualFold(name, v.Name) || VariableName(name) == VariableName(p.name)
 	})
 	c := p.countValues()
 	if !c.isConstant() || p.holdsIdentifiers() || d.unattended && !isOutcome { // the dot of a saved run must gain no input

@@ -3,14 +3,12 @@ package table
 import (
 	"math"
 	"slices"
-
-	"consilium/model/reading"
 )
 
 // draftOutcome makes a category of a drafted number that a network predicts, if it has two whole values such as 0.0 and 1.0, or if the
 // question asks for classes. As a number it would be fitted by squared error, and factor(y) would get a class for every value of the
 // widened range.
-func (d *drafter) draftOutcome(v *Variable, o reading.Outcome, opened []*loader) {
+func (d *drafter) draftOutcome(v *Variable, o Outcome, opened []*loader) {
 	limit := 2
 	if o.IsFactor {
 		limit = maxDraftedLevels

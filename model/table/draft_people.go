@@ -4,8 +4,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"consilium/model/heading"
 )
 
 // This file recognises the columns of people's names. Many patients may share a family name or a physician, so the rule that 5 patients
@@ -58,7 +56,7 @@ func (p *profile) holdsNames(levels []string) bool {
 		return 2*len(others) < len(levels)
 	}
 	isFlag := !slices.ContainsFunc(levels, func(level string) bool { return !isWordOf(yesOrNo, []byte(level)) })
-	header := heading.Words(p.name)
+	header := headingWords(p.name)
 	plain := strings.Join(header, "")
 	separated := strings.Join(header, "_")
 

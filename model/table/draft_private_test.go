@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
 )
 
 func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
@@ -25,7 +24,7 @@ func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "export.csv")
 	require.NoError(t, os.WriteFile(file, []byte(export), 0o600))
 
-	options := reading.Options{WithoutRanges: true, Training: &reading.Training{Decisive: []string{"outcome"}}}
+	options := Options{WithoutRanges: true, Training: &Training{Decisive: []string{"outcome"}}}
 	draft, err := Describe(t.Context(), &Mapping{File: file, Options: options}, nil)
 	require.NoError(t, err)
 	_, lines, _ := strings.Cut(draft.Dictionary, "\n") // the first names the file
@@ -42,16 +41,16 @@ func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 			t.Errorf("%s has the levels %q, want %q", name, got, want)
 		}
 	}
-	if !slices.Equal(d.Missing, reading.FixedMissing) {
+	if !slices.Equal(d.Missing, FixedMissing) {
 		t.Errorf("the spellings of a gap are %q, want the fixed ones", d.Missing)
 	}
-	if got := d.Find("dose").Range; got != reading.NoRange {
-		t.Errorf("dose has the range %v, want %v", got, reading.NoRange)
+	if got := d.Find("dose").Range; got != NoRange {
+		t.Errorf("dose has the range %v, want %v", got, NoRange)
 	}
 
 	// The texts that the draft lacks are gaps, about which nobody has to decide.
-	tolerance := &reading.Tolerance{Outcome: []string{"outcome"}, Event: "outcome", IsPrivate: true}
-	_, report, err := Open(t.Context(), &Mapping{File: file, Options: reading.Options{Tolerance: tolerance}}, d)
+	tolerance := &Tolerance{Outcome: []string{"outcome"}, Event: "outcome", IsPrivate: true}
+	_, report, err := Open(t.Context(), &Mapping{File: file, Options: Options{Tolerance: tolerance}}, d)
 	require.NoError(t, err)
 	require.NoError(t, report.Err())
 }

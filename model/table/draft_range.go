@@ -5,8 +5,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"consilium/model/na"
 )
 
 // setRange drafts a variable's range from its values in all tables, and records the questions that they raise for the draft's reader. It
@@ -57,7 +55,7 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 	return true
 }
 
-var missingCodes = na.Codes
+var missingCodes = MissingCodes
 
 var dateName = regexp.MustCompile(`(?i)date|datum|fecha|admi[st]|discharg|birth|dob|aufnahme|entlass|geburt|onset|visit|start|_dt$`)
 

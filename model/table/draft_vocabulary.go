@@ -8,7 +8,6 @@ import (
 	"unicode/utf8"
 
 	"consilium/model/formula"
-	"consilium/model/heading"
 )
 
 // This file has the vocabulary from which drafts and hints are made: words for missing values, synonyms of levels, and
@@ -180,9 +179,9 @@ func (u *unit) gives(v *Variable) bool {
 
 // knownConversion returns the expression that converts a column from the unit in its header to that of a variable, or "".
 func knownConversion(v *Variable, header string) string {
-	_, from := heading.LabelAndUnit(header)
+	_, from := LabelAndUnit(header)
 	for _, u := range units {
-		if v != nil && u.gives(v) && heading.SameUnit(u.from, from) {
+		if v != nil && u.gives(v) && SameUnit(u.from, from) {
 			return u.convert(header)
 		}
 	}

@@ -12,7 +12,6 @@ import (
 
 	"consilium/internal/base/account"
 	"consilium/internal/base/strict"
-	"consilium/model/reading"
 	"consilium/model/table/internal/folder"
 )
 
@@ -62,7 +61,7 @@ type Mapping struct {
 	Asked, Clusters, Categories, Offsets []string `toml:"-"`
 
 	// Options is for the commands of hospital-node. Other callers leave it empty.
-	Options reading.Options `toml:"-" json:"-"`
+	Options Options `toml:"-" json:"-"`
 }
 
 // Storage says whether a table is a snapshot in a hospital's home, and which release took it.

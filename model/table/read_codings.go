@@ -3,9 +3,6 @@ package table
 import (
 	"fmt"
 	"slices"
-
-	"consilium/model/na"
-	"consilium/model/reading"
 )
 
 // A hospital that codes a flag 1 and 2, where the dictionary has 0 and 1, seems to have only an unknown level. But its 1 means no, and is
@@ -14,7 +11,7 @@ import (
 // checkCodings rewrites the finding on the unknown texts of each flag that seems to have other codes.
 func (o *loader) checkCodings() {
 	options := o.mapping.Options
-	if options.Rules.Lack(reading.Closeness) {
+	if options.Rules.Lack(ByCloseness) {
 		return
 	}
 
@@ -81,7 +78,7 @@ func (t *target) otherCoding() (absent string, own []*invalidText) {
 	for _, one := range t.plain.invalid.texts {
 		x, isNumber := parseAnyNumber([]byte(one.text), t.plain.mark)
 		isSigned := x == -1 && lacking == 0 && slices.Contains(t.column.Values, 1) // −1 and 1 are a usual coding
-		if isNumber && one.enough() && (isSigned || !slices.Contains(na.Codes, x)) {
+		if isNumber && one.enough() && (isSigned || !slices.Contains(MissingCodes, x)) {
 			own = append(own, one)
 		}
 	}
@@ -90,8 +87,8 @@ func (t *target) otherCoding() (absent string, own []*invalidText) {
 
 func (t *target) markMiscoded() {
 	for row, fate := range t.fates {
-		if fate == reading.Unknown {
-			t.fates[row] = reading.Miscoded
+		if fate == Unknown {
+			t.fates[row] = Miscoded
 		}
 	}
 }

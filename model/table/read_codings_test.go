@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
 )
 
 func TestAFlagInAnotherCodingNeedsADecision(t *testing.T) {
@@ -26,7 +25,7 @@ func TestAFlagInAnotherCodingNeedsADecision(t *testing.T) {
 		{numbers, "0", "unsure", 9, false},
 	} {
 		d, m := parse(t, "[variable]\nshock = {"+c.levels+"}", "")
-		m.Options.Tolerance = &reading.Tolerance{}
+		m.Options.Tolerance = &Tolerance{}
 		_, report, err := Read([]byte("shock\n"+strings.Repeat(c.common+"\n", 99)+strings.Repeat(c.further+"\n", c.rows)), m, d)
 		require.NoError(t, err)
 		if err := report.Err(); (err != nil) != c.isDecided || c.isDecided && !strings.Contains(err.Error(), `, 1 = "…" }`) {
@@ -38,7 +37,7 @@ func TestAFlagInAnotherCodingNeedsADecision(t *testing.T) {
 func TestOnlyASharedCodeNeedsADecision(t *testing.T) {
 	d, err := ParseDictionary([]byte("[variable]\nward = { levels = ['45', '46'] }\ny = { levels = ['no', 'yes'] }"))
 	require.NoError(t, err)
-	options := reading.Options{Tolerance: &reading.Tolerance{Outcome: []string{"y"}}}
+	options := Options{Tolerance: &Tolerance{Outcome: []string{"y"}}}
 
 	for rows, needsDecision := range map[string]bool{"1,no\n2,yes\n": false, "46,no\n47,yes\n": true} {
 		_, report, err := Read([]byte("ward,y\n"+strings.Repeat(rows, 20)), &Mapping{Options: options}, d)

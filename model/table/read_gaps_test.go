@@ -2,19 +2,17 @@ package table
 
 import (
 	"testing"
-
-	"consilium/model/na"
 )
 
 // cellKinds has a letter for each value: v for a value, g for a gap, o for out of range, and i for otherwise invalid.
 func cellKinds(values []float64) (letters string) {
 	for _, x := range values {
 		switch {
-		case na.IsGap(x):
+		case IsGap(x):
 			letters += "g"
-		case na.IsOutOfRange(x):
+		case IsOutOfRange(x):
 			letters += "o"
-		case na.IsInvalid(x):
+		case IsInvalid(x):
 			letters += "i"
 		default:
 			letters += "v"

@@ -10,8 +10,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/formula"
-	"consilium/model/na"
-	"consilium/model/reading"
 )
 
 // A value beyond a limit of measurement, such as ">30", counts as that limit in a tolerant network. Under an outcome such as stay > 30
@@ -56,7 +54,7 @@ func (o *loader) takeLimits(t *target, in *input) {
 	in.beyond = map[string]*censoredRows{}
 	for row, x := range in.values {
 		cell, found := cells[key(o.lines[row])]
-		if !found || !na.IsInvalid(x) {
+		if !found || !IsInvalid(x) {
 			continue
 		}
 
@@ -67,7 +65,7 @@ func (o *loader) takeLimits(t *target, in *input) {
 
 		if t.toleratesNumbers() {
 			in.values[row] = cell.limit
-			t.mark(row, len(in.values), reading.Limit)
+			t.mark(row, len(in.values), AtLimit)
 		}
 	}
 }
@@ -82,7 +80,7 @@ type censoredRows struct {
 // checkLimits replaces the finding on a column's limits by a decision, if they could change a compared outcome.
 func (o *loader) checkLimits() {
 	options := o.mapping.Options
-	if options.Training == nil || options.Rules.Lack(reading.Closeness) {
+	if options.Training == nil || options.Rules.Lack(ByCloseness) {
 		return
 	}
 

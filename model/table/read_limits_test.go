@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
 )
 
 func TestALimitThatCouldChangeTheOutcomeNeedsADecision(t *testing.T) {
@@ -34,11 +33,11 @@ func TestALimitThatCouldChangeTheOutcomeNeedsADecision(t *testing.T) {
 		{"planned > 30", "", ">30", 9, "<nil>"},
 		{"stay", "", ">30", 9, "<nil>"},
 	} {
-		for _, tolerance := range []*reading.Tolerance{nil, {Outcome: []string{"stay"}, Role: reading.AsCompared}} {
+		for _, tolerance := range []*Tolerance{nil, {Outcome: []string{"stay"}, Role: AsCompared}} {
 			// As in a rehearsal, which overlooks the most.
 			d, m := parse(t, dictionary, c.mapping)
 			m.Lenient = true
-			m.Options = reading.Options{Training: &reading.Training{Events: []string{c.event}}, Tolerance: tolerance}
+			m.Options = Options{Training: &Training{Events: []string{c.event}}, Tolerance: tolerance}
 			_, report, err := Read([]byte("stay,planned\n"+strings.Repeat(c.text+",20\n", c.rows)+strings.Repeat("5,6\n50,7\n", 20)), m, d)
 			require.NoError(t, err)
 			report.Overlook()

@@ -8,8 +8,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/formula"
-	"consilium/model/na"
-	"consilium/model/reading"
 )
 
 // Some exports have "yes" or nothing. A network would then learn only from that hospital's events, or fill its gaps with the commonest
@@ -25,7 +23,7 @@ func (o *loader) checkLoneLevels() {
 	if isTraining {
 		events = options.Training.Events
 	}
-	if events == nil || options.Rules.Lack(reading.Corrections) {
+	if events == nil || options.Rules.Lack(Corrections) {
 		return
 	}
 
@@ -58,7 +56,7 @@ func (o *loader) checkLoneLevels() {
 			continue
 		}
 
-		found := reading.LoneLevel + tomlText(lone)
+		found := LoneLevelMessage + tomlText(lone)
 		if t.countUnlisted() > 0 {
 			found += " among the dictionary's levels"
 		}
@@ -128,7 +126,7 @@ func (o *loader) outcomeSources(events []string) []string {
 // countRecordedGaps counts the rows that the export leaves without a value, and so not those in which one was replaced.
 func (t *target) countRecordedGaps() (gaps int) {
 	for row, x := range t.column.Values {
-		if na.IsGap(x) && (t.fates == nil || t.fates[row] == reading.Valid) {
+		if IsGap(x) && (t.fates == nil || t.fates[row] == Valid) {
 			gaps++
 		}
 	}

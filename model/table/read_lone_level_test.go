@@ -5,21 +5,20 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
 )
 
 func TestYesOrNothingIsAskedAbout(t *testing.T) {
 	const flag = "levels = ['no', 'yes']"
-	input := reading.Options{Training: &reading.Training{Events: []string{"age"}}}
-	outcome := reading.Options{Training: &reading.Training{Events: []string{"x"}}}
-	unused := reading.Options{Training: &reading.Training{Events: []string{"age"}, Used: []string{"age"}}}
-	begun := reading.Options{Training: &reading.Training{}}
-	question := reading.Options{Events: []string{"x"}}
+	input := Options{Training: &Training{Events: []string{"age"}}}
+	outcome := Options{Training: &Training{Events: []string{"x"}}}
+	unused := Options{Training: &Training{Events: []string{"age"}, Used: []string{"age"}}}
+	begun := Options{Training: &Training{}}
+	question := Options{Events: []string{"x"}}
 	saved := outcome
-	saved.Rules = reading.Closeness
+	saved.Rules = ByCloseness
 
 	for name, c := range map[string]struct {
-		options                  reading.Options
+		options                  Options
 		variable, cells, mapping string
 		line                     string // the first of the hint, or "" for no finding
 		isDecided                bool
@@ -47,7 +46,7 @@ func TestYesOrNothingIsAskedAbout(t *testing.T) {
 		"a study has begun":  {options: begun, variable: flag, cells: "yes|"},
 		"a saved run":        {options: saved, variable: flag, cells: "yes|"},
 		"a question's no":    {options: question, variable: flag, cells: "no|"},
-		"a question's input": {options: reading.Options{Events: []string{"age"}}, variable: flag, cells: "yes|"},
+		"a question's input": {options: Options{Events: []string{"age"}}, variable: flag, cells: "yes|"},
 		"no network":         {variable: flag, cells: "yes|"},
 	} {
 		d, m := parse(t, "[variable]\nage = { range = [0, 100] }\nx = {"+c.variable+"}", c.mapping)
@@ -60,7 +59,7 @@ func TestYesOrNothingIsAskedAbout(t *testing.T) {
 		require.NoError(t, err)
 
 		notes := strings.Join(report.Notes(nil), "\n")
-		isFound := strings.Contains(notes, reading.LoneLevel)
+		isFound := strings.Contains(notes, LoneLevelMessage)
 		if isFound != (c.line != "") || !strings.Contains(notes, c.line) || (report.Err() != nil) != c.isDecided {
 			t.Errorf("%s: got %q and the error %v, want %q and a decision: %v", name, notes, report.Err(), c.line, c.isDecided)
 		}
@@ -73,7 +72,7 @@ func TestUnlistedLevelsAreNotYesOrNothing(t *testing.T) {
 
 	for name, c := range map[string]struct {
 		outcome, variable, cells string
-		want                     string // after reading.LoneLevel, or "" for no finding
+		want                     string // after LoneLevelMessage, or "" for no finding
 	}{
 		"many unlisted":       {"age", category, "A|B|C|D||", ""},
 		"a tenth at most":     {"age", category, strings.Repeat("D|", 12) + "A|||||", among},
@@ -84,14 +83,14 @@ func TestUnlistedLevelsAreNotYesOrNothing(t *testing.T) {
 		"an outcome":          {"x", category, "A|B|C|D||", among},
 	} {
 		d, m := parse(t, "[variable]\nage = { range = [0, 100] }\nx = {"+c.variable+"}", "")
-		m.Options.Training = &reading.Training{Events: []string{c.outcome}}
-		m.Options.Tolerance = &reading.Tolerance{Outcome: []string{c.outcome}}
+		m.Options.Training = &Training{Events: []string{c.outcome}}
+		m.Options.Tolerance = &Tolerance{Outcome: []string{c.outcome}}
 		rows := invent("age;x", 100, func(row int) string { return plainNumber(float64(row)) + ";" + inTurn(c.cells)(row) })
 		_, report, err := Read([]byte(rows), m, d)
 		require.NoError(t, err)
 
 		notes := strings.Join(report.Notes(nil), "\n")
-		if strings.Contains(notes, reading.LoneLevel+c.want) != (c.want != "") {
+		if strings.Contains(notes, LoneLevelMessage+c.want) != (c.want != "") {
 			t.Errorf("%s: got %q, want %q", name, notes, c.want)
 		}
 	}
@@ -114,7 +113,7 @@ func TestADraftAsksAboutAnOutcomeOfYesOrNothing(t *testing.T) {
 		{"X|NA|", `recode.x = { NA = "no", "" = "no" }`, `["no", "X"]`},
 	} {
 		m := fileWith(t, "ward.csv", invent("age;X", 100, func(i int) string { return plainNumber(float64(i%40)) + ";" + inTurn(c.cells)(i) }))
-		m.Options.Training = &reading.Training{Decisive: []string{"X"}}
+		m.Options.Training = &Training{Decisive: []string{"X"}}
 		draft, err := Describe(t.Context(), m, nil)
 		require.NoError(t, err)
 		if len(draft.LeftOut) != 1 || !strings.Contains(draft.LeftOut[0].Why, c.line) {

@@ -2,8 +2,6 @@ package table
 
 import (
 	"math"
-
-	"consilium/model/na"
 )
 
 // emptyCell stands for an empty cell while the rows of patients are merged. table.toml may give an empty cell a meaning, which must not
@@ -64,7 +62,7 @@ func (o *loader) firstValues(values []float64, empty float64) []float64 {
 	for visited, x := range values {
 		// A later row replaces an empty cell or a missing value, but never a value. A gap does not hide an invalid value.
 		first := &merged[o.rowOf[visited]]
-		if x != emptyCell && (*first == emptyCell || math.IsNaN(*first) && !na.IsGap(x)) {
+		if x != emptyCell && (*first == emptyCell || math.IsNaN(*first) && !IsGap(x)) {
 			*first = x
 		}
 	}

@@ -7,8 +7,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/na"
-	"consilium/model/reading"
 )
 
 const tolerantDictionary = `[variable]
@@ -22,7 +20,7 @@ status = { range = [0, 2], step = 1 }
 adults = "age >= 18"`
 
 // readWard reads [wardTable], whose ages run from 30 to 82, for a tolerant network.
-func readWard(t *testing.T, tolerance reading.Tolerance, mapping string, edits ...wardEdit) (*Table, *Report) {
+func readWard(t *testing.T, tolerance Tolerance, mapping string, edits ...wardEdit) (*Table, *Report) {
 	t.Helper()
 	d, m := parse(t, tolerantDictionary, mapping)
 	m.Options.Tolerance = &tolerance
@@ -31,52 +29,52 @@ func readWard(t *testing.T, tolerance reading.Tolerance, mapping string, edits .
 	return rows, report
 }
 
-func outcomeOf(name string, role reading.Role, event string) reading.Tolerance {
-	return reading.Tolerance{Outcome: []string{name}, Role: role, Event: event}
+func outcomeOf(name string, role OutcomeRole, event string) Tolerance {
+	return Tolerance{Outcome: []string{name}, Role: role, Event: event}
 }
 
 func TestWhatBecomesOfAnInvalidValue(t *testing.T) {
-	input := outcomeOf("ill", reading.AsWritten, "ill")
-	quantity := outcomeOf("age", reading.AsWritten, "age")
-	compared := outcomeOf("age", reading.AsCompared, "age > 60")
-	time := reading.Tolerance{Outcome: []string{"age", "ill"}, Times: []string{"age"}}
+	input := outcomeOf("ill", AsWritten, "ill")
+	quantity := outcomeOf("age", AsWritten, "age")
+	compared := outcomeOf("age", AsCompared, "age > 60")
+	time := Tolerance{Outcome: []string{"age", "ill"}, Times: []string{"age"}}
 	gap := math.NaN()
 
 	for _, c := range []struct {
-		tolerance    reading.Tolerance
+		tolerance    Tolerance
 		column, text string
 		want         float64
-		fate         reading.Fate
+		fate         Fate
 	}{
-		{input, "age", "130", 82, reading.Nearest},
-		{input, "age", "-3", 30, reading.Nearest},
-		{input, "age", "> 89", 89, reading.Limit},
-		{input, "age", "<0.5", 0.5, reading.Limit},
-		{input, "age", ">=120", 82, reading.Nearest},
-		{input, "age", "999", gap, reading.Code},
-		{input, "age", "-9", gap, reading.Code},
-		{input, "age", "old", gap, reading.Unknown},
-		{input, "ward", "annex", gap, reading.Unknown},
-		{input, "status", "99", gap, reading.Code},
-		{input, "status", "999.9", gap, reading.Code},
-		{input, "ill", "pending", na.Invalid(), reading.Valid},
-		{quantity, "age", "130", 82, reading.Nearest},
-		{quantity, "age", "old", na.Invalid(), reading.Valid},
-		{compared, "age", "130", 130, reading.Recorded},
-		{compared, "age", "999", gap, reading.Code},
-		{time, "age", "999", 999, reading.Recorded},
-		{time, "age", "-2", gap, reading.Code},
-		{outcomeOf("status", reading.AsClasses, "status"), "status", "3", na.OutOfRange(), reading.Valid},
-		{reading.Tolerance{Predicts: true}, "age", "130", 100, reading.Nearest},
-		{reading.Tolerance{Selecting: []string{"AGE"}}, "age", "130", na.OutOfRange(), reading.Valid},
-		{reading.Tolerance{Population: "adults"}, "age", "130", na.OutOfRange(), reading.Valid},
+		{input, "age", "130", 82, Nearest},
+		{input, "age", "-3", 30, Nearest},
+		{input, "age", "> 89", 89, AtLimit},
+		{input, "age", "<0.5", 0.5, AtLimit},
+		{input, "age", ">=120", 82, Nearest},
+		{input, "age", "999", gap, MissingCode},
+		{input, "age", "-9", gap, MissingCode},
+		{input, "age", "old", gap, Unknown},
+		{input, "ward", "annex", gap, Unknown},
+		{input, "status", "99", gap, MissingCode},
+		{input, "status", "999.9", gap, MissingCode},
+		{input, "ill", "pending", Invalid(), Valid},
+		{quantity, "age", "130", 82, Nearest},
+		{quantity, "age", "old", Invalid(), Valid},
+		{compared, "age", "130", 130, AsRecorded},
+		{compared, "age", "999", gap, MissingCode},
+		{time, "age", "999", 999, AsRecorded},
+		{time, "age", "-2", gap, MissingCode},
+		{outcomeOf("status", AsClasses, "status"), "status", "3", OutOfRange(), Valid},
+		{Tolerance{Predicts: true}, "age", "130", 100, Nearest},
+		{Tolerance{Selecting: []string{"AGE"}}, "age", "130", OutOfRange(), Valid},
+		{Tolerance{Population: "adults"}, "age", "130", OutOfRange(), Valid},
 	} {
 		rows, report := readWard(t, c.tolerance, "", put(c.column, c.text, 7, 8, 1))
 		require.NoError(t, report.Err())
 
-		fates := append(rows.Replaced[c.column], make([]reading.Fate, 8)...)
+		fates := append(rows.Replaced[c.column], make([]Fate, 8)...)
 		got := rows.Columns[c.column][7]
-		if na.Bits(got) != na.Bits(c.want) || na.IsInvalid(got) != na.IsInvalid(c.want) || fates[7] != c.fate || fates[6] != reading.Valid {
+		if ValueBits(got) != ValueBits(c.want) || IsInvalid(got) != IsInvalid(c.want) || fates[7] != c.fate || fates[6] != Valid {
 			t.Errorf("%+v: got %v with the fate %d", c, got, fates[7])
 		}
 		if notes := report.Notes([]string{c.column}); !slices.ContainsFunc(notes, func(n string) bool { return strings.Contains(n, "line 9") }) {
@@ -86,9 +84,9 @@ func TestWhatBecomesOfAnInvalidValue(t *testing.T) {
 }
 
 func TestAWrongColumnIsDecidedOrDropped(t *testing.T) {
-	input := outcomeOf("ill", reading.AsWritten, "ill")
+	input := outcomeOf("ill", AsWritten, "ill")
 	for name, c := range map[string]struct {
-		tolerance reading.Tolerance
+		tolerance Tolerance
 		edit      wardEdit
 		decide    string // a part of the decision, or "" for none
 		dropped   string
@@ -101,16 +99,16 @@ func TestAWrongColumnIsDecidedOrDropped(t *testing.T) {
 		"a further class":           {input, put("ill", "pending", 1, 60, 10), "pending", ""},
 		"another word for an event": {input, put("ill", "igen", 0, 300, 10), "igen", ""},
 		"nil in the outcome":        {input, put("ill", "nil", 1, 2, 1), "nil", ""},
-		"a further code":            {outcomeOf("status", reading.AsClasses, "status"), put("status", "3", 0, 20, 1), "recode.status", ""},
-		"an outcome in no unit":     {outcomeOf("age", reading.AsWritten, "age"), put("age", "7000000", 0, 200, 1), "another unit", ""},
-		"texts for most events":     {outcomeOf("age", reading.AsCompared, "age > 80"), put("age", "old", 0, 9, 1), "old", ""},
-		"texts beside many events":  {outcomeOf("age", reading.AsCompared, "age > 55"), put("age", "old", 0, 9, 1), "", ""},
+		"a further code":            {outcomeOf("status", AsClasses, "status"), put("status", "3", 0, 20, 1), "recode.status", ""},
+		"an outcome in no unit":     {outcomeOf("age", AsWritten, "age"), put("age", "7000000", 0, 200, 1), "another unit", ""},
+		"texts for most events":     {outcomeOf("age", AsCompared, "age > 80"), put("age", "old", 0, 9, 1), "old", ""},
+		"texts beside many events":  {outcomeOf("age", AsCompared, "age > 55"), put("age", "old", 0, 9, 1), "", ""},
 	} {
 		rows, report := readWard(t, c.tolerance, "", c.edit)
 		if err := report.Err(); (err == nil) != (c.decide == "") || err != nil && !strings.Contains(err.Error(), c.decide) {
 			t.Errorf("%s: got the decision %v, want %q", name, err, c.decide)
 		}
-		if c.dropped != "" && (na.Count(rows.Columns[c.dropped], na.IsGap) != 300 || rows.Replaced[c.dropped][299] != reading.Dropped) {
+		if c.dropped != "" && (CountValues(rows.Columns[c.dropped], IsGap) != 300 || rows.Replaced[c.dropped][299] != Dropped) {
 			t.Errorf("%s: some values of %s remain", name, c.dropped)
 		}
 	}
@@ -123,8 +121,8 @@ func TestALimitIsConvertedAndMergedLikeANumber(t *testing.T) {
 			edits = append(edits, rowsPerPatient(2))
 		}
 
-		rows, _ := readWard(t, reading.Tolerance{}, mapping, edits...)
-		if got := rows.Columns["age"][row]; got != 45 || slices.Index(rows.Replaced["age"], reading.Limit) != row {
+		rows, _ := readWard(t, Tolerance{}, mapping, edits...)
+		if got := rows.Columns["age"][row]; got != 45 || slices.Index(rows.Replaced["age"], AtLimit) != row {
 			t.Errorf("%s: row %d has the age %v, want 45 as a limit", mapping, row, got)
 		}
 	}
@@ -139,7 +137,7 @@ func TestTheGuardOfAClassJudgesTheEvaluatedOutcome(t *testing.T) {
 
 	for event, fits := range map[string]bool{"age > 77": false, "age > 50": true, "age": true} {
 		d, m := parse(t, trainingDictionary, "")
-		m.Options.Training = &reading.Training{Decisive: []string{"age"}, Events: []string{event}}
+		m.Options.Training = &Training{Decisive: []string{"age"}, Events: []string{event}}
 		_, report, err := Read(wardTable([]wardEdit{onAnnex}), m, d)
 		require.NoError(t, err)
 		if (report.Err() == nil) != fits {

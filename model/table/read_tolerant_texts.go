@@ -6,8 +6,6 @@ import (
 	"slices"
 
 	"consilium/model/formula"
-	"consilium/model/na"
-	"consilium/model/reading"
 )
 
 // This file decides about unknown texts and classes for a network with tolerant = TRUE. A person decides only if the report has the line
@@ -20,7 +18,7 @@ const maxUnknownOutcomes = 1. / 10
 // pass the rule on groups, and reveal that patient's row.
 func (t *target) dropUnknown() {
 	if t.treatment == asInput {
-		t.replaceWhere(func(x float64) bool { return na.IsInvalid(x) && !na.IsOutOfRange(x) }, reading.Unknown,
+		t.replaceWhere(func(x float64) bool { return IsInvalid(x) && !IsOutOfRange(x) }, Unknown,
 			func(float64) float64 { return math.NaN() })
 	}
 }
@@ -79,7 +77,7 @@ func (o *loader) hasFewUnknown(t *target) bool {
 		return false
 	}
 
-	smallest := len(t.column.Values) - na.Count(t.column.Values, math.IsNaN)
+	smallest := len(t.column.Values) - CountValues(t.column.Values, math.IsNaN)
 	switch t.treatment {
 	case asClasses:
 		smallest = smallestClass(t.column)
@@ -89,7 +87,7 @@ func (o *loader) hasFewUnknown(t *target) bool {
 		}
 	}
 
-	unknown := na.Count(t.column.Values, na.IsInvalid)
+	unknown := CountValues(t.column.Values, IsInvalid)
 	return unknown < minSharers && smallest > 0 || float64(unknown) <= maxUnknownOutcomes*float64(smallest)
 }
 

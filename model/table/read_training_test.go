@@ -9,8 +9,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/na"
-	"consilium/model/reading"
 )
 
 const trainingDictionary = `[variable]
@@ -89,7 +87,7 @@ func TestTrainingsAskLessButReadTheSameValues(t *testing.T) {
 			t.Errorf("%s: other studies no longer ask", name)
 		}
 
-		m.Options.Training = &reading.Training{Decisive: []string{"ill", "status"}}
+		m.Options.Training = &Training{Decisive: []string{"ill", "status"}}
 		trained, report, err := Read(text, m, d)
 		require.NoError(t, err)
 		if fits := report.Err() == nil; fits != c.fits {
@@ -98,11 +96,11 @@ func TestTrainingsAskLessButReadTheSameValues(t *testing.T) {
 
 		for variable, column := range trained.Columns {
 			for row, x := range column {
-				if want := strict.Columns[variable][row]; na.Bits(x) != na.Bits(want) || na.IsInvalid(x) != na.IsInvalid(want) {
+				if want := strict.Columns[variable][row]; ValueBits(x) != ValueBits(want) || IsInvalid(x) != IsInvalid(want) {
 					t.Fatalf("%s: row %d of %s is %v, want %v", name, row, variable, x, want)
 				}
 			}
-			if strings.HasPrefix(name, "NA") && na.Count(column, na.IsInvalid) > 0 {
+			if strings.HasPrefix(name, "NA") && CountValues(column, IsInvalid) > 0 {
 				t.Errorf("%s: %s has invalid values, want missing ones", name, variable)
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"strconv"
 
 	"consilium/internal/base/words"
-	"consilium/model/reading"
 )
 
 // minToJudge is the number of values from which on a pattern in them is unlikely to be chance.
@@ -60,7 +59,7 @@ func (t *Table) adviseOnHeap(variable, text string) string {
 func (t *Table) withoutClipped(variable string) []float64 {
 	values := slices.Clone(t.Columns[variable])
 	for row, fate := range t.Replaced[variable] {
-		if fate == reading.Nearest {
+		if fate == Nearest {
 			values[row] = math.NaN()
 		}
 	}
@@ -88,7 +87,7 @@ func (o *loader) findReplacedHeap(t *target, recorded []float64) *Finding {
 	var value float64
 	rowsOf := map[float64][]int{}
 	for row, fate := range t.fates {
-		if x := recorded[row]; fate == reading.Nearest || fate == reading.Dropped {
+		if x := recorded[row]; fate == Nearest || fate == Dropped {
 			rowsOf[x] = append(rowsOf[x], row)
 			if len(rowsOf[x]) > len(rowsOf[value]) {
 				value = x
@@ -108,7 +107,7 @@ func (o *loader) findReplacedHeap(t *target, recorded []float64) *Finding {
 	inRange := slices.Clone(recorded)
 	clipped := 0
 	for row, fate := range t.fates {
-		if fate == reading.Nearest {
+		if fate == Nearest {
 			inRange[row] = math.NaN()
 			clipped++
 		}

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/heading"
 )
 
 // Account says what became of every row of a file. Rows is the sum of Used and of the rows of Others.
@@ -44,7 +43,7 @@ func (a *Account) String() string {
 		used = words.Count(a.Used, "row") + " of " + used
 	}
 	if a.Column != "" {
-		used += " (by column " + heading.OneLine(a.Column) + ")"
+		used += " (by column " + OneLine(a.Column) + ")"
 	} else {
 		used += " (no column identifies them)"
 	}

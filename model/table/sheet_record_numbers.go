@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
-
-	"consilium/model/heading"
 )
 
 // A column such as "MRD No." may identify patients although its name is none of the known ones. It is only reported, since another column
@@ -31,7 +29,7 @@ type recordNumber struct {
 // recordNumberCandidates returns the columns whose values have to be examined.
 func (s *sheet) recordNumberCandidates() (all []*recordNumber) {
 	for at, header := range s.names {
-		words := strings.Join(heading.Words(header), " ")
+		words := strings.Join(headingWords(header), " ")
 		plain := strings.ReplaceAll(words, " ", "")
 		isLikely := patientName.MatchString(plain) || barePatientName.MatchString(plain)
 		isPossible := ambiguousName.MatchString(plain) || recordNumberName.MatchString(words) && !groupName.MatchString(words)

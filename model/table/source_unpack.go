@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/heading"
 )
 
 // otherFiles has the first bytes of files that are not tables as text, and how people export a table from them. See
@@ -239,7 +238,7 @@ func unzip(data []byte) ([]byte, error) {
 		return nil, errors.New("it is a zip archive without a table: unpack it, and name the table's file")
 	case len(tables) > 1:
 		return nil, fmt.Errorf("it is a zip archive with %d files (%s): unpack it, and name the table", len(tables),
-			heading.OneLine(strings.Join(names[:min(len(names), 5)], ", ")))
+			OneLine(strings.Join(names[:min(len(names), 5)], ", ")))
 	case tables[0].Flags&1 != 0: // the flag of encryption
 		return nil, errors.New("it is a zip archive with a password: unpack it")
 	}
@@ -249,7 +248,7 @@ func unzip(data []byte) ([]byte, error) {
 	}
 	defer r.Close()
 	if data, err = readAll(r, 0); err != nil {
-		return nil, fmt.Errorf("%s in the zip archive: %w", heading.OneLine(names[0]), err)
+		return nil, fmt.Errorf("%s in the zip archive: %w", OneLine(names[0]), err)
 	}
 	return data, nil
 }

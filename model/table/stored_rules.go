@@ -7,8 +7,6 @@ import (
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
-
-	"consilium/model/heading"
 )
 
 // This file reads snapshots by the rules under which they were taken, or under which their study began.
@@ -33,12 +31,12 @@ func TextOf(data []byte) []byte {
 	return data
 }
 
-// columnsByName pairs columns by the rules before [reading.Closeness]. It returns those with a target's name in any letter case, or else
+// columnsByName pairs columns by the rules before [ByCloseness]. It returns those with a target's name in any letter case, or else
 // those from which its variable was drafted.
 func (o *loader) columnsByName(t *target) []int {
 	named := o.sheet.columns[t.name]
 	if named == nil {
-		named = o.sheet.columnsWhere(func(header string) bool { return heading.FoldCase(header) == heading.FoldCase(t.name) })
+		named = o.sheet.columnsWhere(func(header string) bool { return FoldCase(header) == FoldCase(t.name) })
 	}
 	if t.variable == nil {
 		return named
@@ -56,25 +54,25 @@ func (o *loader) columnsByName(t *target) []int {
 }
 
 func (s *sheet) originsOf(v *Variable) []int {
-	name := heading.VariableName(v.Name)
+	name := VariableName(v.Name)
 	firstWord, _, _ := strings.Cut(v.Label, " ")
-	where := func(fits func(heading.Heading) bool) []int {
+	where := func(fits func(Heading) bool) []int {
 		return s.columnsWhere(func(header string) bool {
 			if v.Label == "" || !strings.Contains(header, firstWord) { // which saves parsing it
 				return false
 			}
-			h := heading.Parse(header)
+			h := ParseHeading(header)
 			return (h.Label == v.Label || header == v.Label) && fits(h)
 		})
 	}
 
-	exact := where(func(h heading.Heading) bool {
-		return (h.Name == name || h.Name == heading.WithoutTwinNumber(name)) && (h.Unit == v.Unit || v.File != nil)
+	exact := where(func(h Heading) bool {
+		return (h.Name == name || h.Name == WithoutTwinNumber(name)) && (h.Unit == v.Unit || v.File != nil)
 	})
 	if exact != nil {
 		return exact
 	}
-	return where(func(h heading.Heading) bool { return h.Name == name && h.Unit == "" })
+	return where(func(h Heading) bool { return h.Name == name && h.Unit == "" })
 }
 
 func (s *sheet) columnsWhere(is func(header string) bool) (columns []int) {

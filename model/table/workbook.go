@@ -11,8 +11,6 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"consilium/internal/base/words"
-	"consilium/model/heading"
-	"consilium/model/reading"
 )
 
 // Parts that excelize looks for under these names only.
@@ -44,7 +42,7 @@ func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) 
 		return nil, err
 	}
 	defer book.file.Close()
-	book.isUncorrected = m.Options.Rules.Lack(reading.Corrections) || m.Stored == BegunEarlier
+	book.isUncorrected = m.Options.Rules.Lack(Corrections) || m.Stored == BegunEarlier
 
 	name, findings, err := book.chooseSheet(m, d)
 	if err != nil {
@@ -57,7 +55,7 @@ func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) 
 	g.exactTexts = m.Stored == BegunEarlier
 
 	s = g.sheet()
-	s.encoding = "Excel workbook, sheet " + heading.OneLine(name)
+	s.encoding = "Excel workbook, sheet " + OneLine(name)
 	s.findings = findings
 	if err := s.readNames(m); err != nil && len(g.uncomputed) > 0 {
 		return nil, fmt.Errorf("%w; its formulas were never computed: %s", err, computeFormulas)

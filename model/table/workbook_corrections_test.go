@@ -7,10 +7,9 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
 )
 
-var of0130 = &Mapping{Options: reading.Options{Rules: reading.Closeness}}
+var of0130 = &Mapping{Options: Options{Rules: ByCloseness}}
 
 func TestAWorkbooksDatesAreCorrectedAndItsIdentitiesStay(t *testing.T) {
 	dates, _ := parse(t, "[variable]\nadmitted = { range = [2000-01-01, 2030-01-01] }", "")
@@ -80,7 +79,7 @@ func TestPatientsWhomRoundingMergesAreRefused(t *testing.T) {
 		book := testBook{sheets: [][][]testCell{rows}}.bytes(t)
 
 		inHome := func(rounds bool) *Mapping {
-			return &Mapping{Row: rowFirst, Options: reading.Options{RoundsPatients: func() bool { return rounds }}}
+			return &Mapping{Row: rowFirst, Options: Options{RoundsPatients: func() bool { return rounds }}}
 		}
 		now, report, err := Read(book, inHome(true), d)
 		require.NoError(t, err)

@@ -13,10 +13,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
 	"consilium/model/formula"
-	"consilium/model/heading"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -77,18 +74,18 @@ func (f *file) findColumns() (headers []string, err error) {
 	maps.Copy(mapped, f.mapping.Column)
 	f.mapping.Column = mapped
 	for _, name := range OutcomeOf(f.model).Names() {
-		pair := func(name string) heading.Match {
-			return heading.Pair([]heading.Variable{{Name: name, Unit: f.model.Outcome.Unit}}, report.Unused, heading.OtherUnit)[0]
+		pair := func(name string) table.HeadingMatch {
+			return table.PairHeadings([]table.SoughtVariable{{Name: name, Unit: f.model.Outcome.Unit}}, report.Unused, table.OtherUnit)[0]
 		}
 		match := pair(name)
-		twin := pair(heading.WithoutTwinNumber(name))
+		twin := pair(table.WithoutTwinNumber(name))
 
 		switch _, isMapped := mapped[name]; {
-		case isMapped, match.Closeness <= heading.FoldedName && !match.IsAmbiguous:
-		case match.Closeness <= heading.Overqualified && !match.IsAmbiguous:
+		case isMapped, match.Closeness <= table.FoldedName && !match.IsAmbiguous:
+		case match.Closeness <= table.Overqualified && !match.IsAmbiguous:
 			mapped[name] = report.Unused[match.Columns[0]]
 			headers = append(headers, mapped[name])
-		case twin.Closeness <= heading.Overqualified, twin.Closeness == heading.OtherUnit:
+		case twin.Closeness <= table.Overqualified, twin.Closeness == table.OtherUnit:
 			return nil, fmt.Errorf("%q may not be its column; if it is, write column.%s = %[1]q in a table.toml", report.Unused[twin.Columns[0]], name)
 		}
 	}
@@ -115,7 +112,7 @@ func (f file) read(v table.Variable) (*table.Table, error) {
 			return nil, fmt.Errorf("%s: %s", v.Name, finding.Message)
 		}
 	}
-	if na.Count(t.Columns[v.Name], na.IsGap) == t.Rows {
+	if table.CountValues(t.Columns[v.Name], table.IsGap) == t.Rows {
 		return nil, errAbsent
 	}
 	return t, nil
@@ -150,7 +147,7 @@ func (f file) readClasses(name, level string, isEvent bool) (outcomes, error) {
 	if err != nil {
 		return outcomes{}, err
 	}
-	if rows := na.Count(t.Columns[name], na.IsInvalid); rows > 0 {
+	if rows := table.CountValues(t.Columns[name], table.IsInvalid); rows > 0 {
 		return outcomes{}, fmt.Errorf("its column has a third value in %s", words.Count(rows, "row"))
 	}
 	return outcomes{t.Columns[name], levels[1], levels[0], t.CountPatients(nil) < t.Rows}, nil
@@ -167,7 +164,7 @@ func (f file) findOtherValues(name, level string) (others []string, err error) {
 	}
 
 	seen := map[string]bool{}
-	for _, text := range slices.Concat([]string{level, "?"}, reading.FixedMissing, f.mapping.Missing, f.model.Dictionary.Missing) {
+	for _, text := range slices.Concat([]string{level, "?"}, table.FixedMissing, f.mapping.Missing, f.model.Dictionary.Missing) {
 		seen[canonical(text)] = true
 	}
 	for _, text := range slices.Concat(t.Files[name], slices.Sorted(maps.Keys(recode))) { // a recoded gap is not among the texts
@@ -195,7 +192,7 @@ func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 	var t *table.Table
 	columns := map[string]formula.Column{}
 	for _, name := range e.Names() {
-		if t, err = f.read(table.Variable{Name: name, Unit: f.model.Outcome.Unit, Range: reading.NoRange}); err != nil {
+		if t, err = f.read(table.Variable{Name: name, Unit: f.model.Outcome.Unit, Range: table.NoRange}); err != nil {
 			return found, err
 		}
 		if err := checkNumbers(name, t.Columns[name]); err != nil {
@@ -223,16 +220,16 @@ func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 
 // checkNumbers refuses limits, since leaving out the most extreme outcomes would bias the score, and what may be codes for a missing value.
 func checkNumbers(name string, values []float64) error {
-	if rows := na.Count(values, na.IsInvalid); rows > 0 {
+	if rows := table.CountValues(values, table.IsInvalid); rows > 0 {
 		return fmt.Errorf("%s is a limit or another text in %s; recode these in a table.toml", name, words.Count(rows, "row"))
 	}
 
-	plain := slices.DeleteFunc(slices.Clone(values), func(x float64) bool { return math.IsNaN(x) || slices.Contains(na.Codes, x) })
+	plain := slices.DeleteFunc(slices.Clone(values), func(x float64) bool { return math.IsNaN(x) || slices.Contains(table.MissingCodes, x) })
 	if len(plain) == 0 {
 		return nil
 	}
-	codes := na.CodesBeyond(slices.Min(plain), slices.Max(plain))
-	if rows := na.Count(values, func(x float64) bool { return slices.Contains(codes, x) }); rows > 0 {
+	codes := table.CodesBeyond(slices.Min(plain), slices.Max(plain))
+	if rows := table.CountValues(values, func(x float64) bool { return slices.Contains(codes, x) }); rows > 0 {
 		return fmt.Errorf("%s seems to be a code such as -9 or 999 in %s; list it under missing in a table.toml", name, words.Count(rows, "row"))
 	}
 	return nil

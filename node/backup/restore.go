@@ -14,7 +14,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node/identity"
-	"consilium/node/invitation/wishes"
+	"consilium/node/invitation"
 	"consilium/node/store"
 )
 
@@ -59,7 +59,7 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 	if err := store.MarkRestored(half, time.Now()); err != nil {
 		return about, 0, err
 	}
-	if err := wishes.DropUnsigned(half); err != nil {
+	if err := invitation.DropUnsigned(half); err != nil {
 		return about, 0, err
 	}
 	return about, files, moveIntoHome(half, home)

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/account"
-	"consilium/node/invitation/wishes"
+	"consilium/node/invitation"
 	"consilium/node/store/studyfiles"
 )
 
@@ -101,7 +101,7 @@ func isTransient(inside string) bool {
 	switch inside {
 	case path.Dir(authorizedKeys), authorizedKeys:
 		return false
-	case "lock", "joining.lock", "status.json", "doctor.tmp", "lost+found", aboutFile, wishes.File:
+	case "lock", "joining.lock", "status.json", "doctor.tmp", "lost+found", aboutFile, invitation.WishesFile:
 		return true
 	}
 

@@ -5,14 +5,13 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/node/budget/charges"
 	"consilium/node/record"
 )
 
 // paidWithoutRun reports whether a release up to 0.4.0 has charged this training. Its line in the record names neither a run nor a
 // table, so the study's folder has to show that the line is about this run and this table.
 func (b Bill) paidWithoutRun(home, dir string) (bool, error) {
-	run, err := durable.ReadFile(filepath.Join(dir, charges.RunFile))
+	run, err := durable.ReadFile(filepath.Join(dir, RunFile))
 	if err != nil || run != nil {
 		return false, err
 	}
@@ -21,6 +20,6 @@ func (b Bill) paidWithoutRun(home, dir string) (bool, error) {
 		return false, err
 	}
 
-	lines, err := charges.Lines(home, b.Hash)
+	lines, err := linesOfStudy(home, b.Hash)
 	return slices.ContainsFunc(lines, func(e record.Event) bool { return e.Sums == nil }), err
 }

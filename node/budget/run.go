@@ -3,8 +3,6 @@ package budget
 import (
 	"crypto/sha256"
 	"fmt"
-
-	"consilium/node/budget/charges"
 )
 
 // PayOnce charges the training whose folder is dir, unless the record has a charge for this run on this table. It refuses with a
@@ -14,7 +12,7 @@ func (b Bill) PayOnce(home, dir string) error {
 		return err
 	}
 
-	return charges.InRun(dir, b.Hash, b.Table, func(run string) error {
+	return InRun(dir, b.Hash, b.Table, func(run string) error {
 		// The charge is named after the run and the table, so that a restart finds it in the record.
 		digest := sha256.Sum256([]byte(run + " " + b.Table))
 		name := fmt.Sprintf("%x", digest[:16])

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/budget/charges"
 )
 
 func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
@@ -15,9 +14,9 @@ func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
 	dir := filepath.Join(home, "studies", "a")
 	expect := func(after string, want int, paid bool) {
 		t.Helper()
-		lines, err := charges.Lines(home, bill.Hash)
+		lines, err := linesOfStudy(home, bill.Hash)
 		require.NoError(t, err)
-		found, err := charges.Paid(home, dir)
+		found, err := Paid(home, dir)
 		require.NoError(t, err)
 		if len(lines) != want || found != paid {
 			t.Fatalf("after %s the record has %d charges, want %d; Paid is %v", after, len(lines), want, found)
@@ -25,7 +24,7 @@ func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
 	}
 
 	require.NoError(t, os.MkdirAll(dir, 0o700))
-	if charges.InRun(dir, bill.Hash, bill.Table, func(string) error { return os.ErrClosed }) == nil {
+	if InRun(dir, bill.Hash, bill.Table, func(string) error { return os.ErrClosed }) == nil {
 		t.Fatal("the failure of a charge is not returned")
 	}
 	expect("a crash before the charge", 0, false)
@@ -65,7 +64,7 @@ func TestATrainingThatAnEarlierReleaseChargedIsNotChargedAgain(t *testing.T) {
 	require.NoError(t, os.MkdirAll(dir, 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), []byte(bill.Hash+" "+bill.Table), 0o600))
 	require.NoError(t, bill.PayOnce(home, dir))
-	if lines, err := charges.Lines(home, bill.Hash); err != nil || len(lines) != 1 {
+	if lines, err := linesOfStudy(home, bill.Hash); err != nil || len(lines) != 1 {
 		t.Errorf("the record has %d charges (%v)", len(lines), err)
 	}
 }

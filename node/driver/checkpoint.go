@@ -11,7 +11,6 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node/store"
-	"consilium/node/store/largebuffer"
 	"consilium/protocol"
 )
 
@@ -172,7 +171,7 @@ func wordSize(sum protocol.Vector) int {
 // encodeEntry takes the sum's wordSize, which costs a pass over the sum.
 func encodeEntry(computation int, next position, sum protocol.Vector, size int) []byte {
 	head := next.encode().Head
-	b := largebuffer.Make[byte](len(entryMagic) + 1 + entryHead + size*len(sum) + len(head))[:0]
+	b := store.LargeBuffer[byte](len(entryMagic) + 1 + entryHead + size*len(sum) + len(head))[:0]
 	b = append(append(b, entryMagic...), byte(computation))
 	b = append(binary.BigEndian.AppendUint32(b, crc32.Checksum(next.state, castagnoli)), byte(size))
 	b = binary.BigEndian.AppendUint64(b, uint64(len(sum)))

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"consilium/node"
-	"consilium/node/trainer/outage"
+	"consilium/node/health"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -47,8 +47,8 @@ type Config struct {
 	Compared func(party protocol.Party, difference string)
 	// Status adds to the hospital's status while the study runs. It may be nil, and may be called from any goroutine.
 	Status func(*node.Status)
-	// Outages lets the study wait for a Work whose Update fails with an *outage.Error. It may be nil.
-	Outages *outage.Wait
+	// Outages lets the study wait for a Work whose Update fails with an *health.OutageError. It may be nil.
+	Outages *health.OutageWait
 	// Hooks let a testnet inject faults. They are zero in production.
 	Hooks Hooks
 

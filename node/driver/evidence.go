@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/node/store/evidence"
+	"consilium/node/store"
 )
 
 // EvidenceDir is the folder in a node's home directory that holds proofs of misbehaviour. Anybody with the roster can verify them.
-const EvidenceDir = evidence.Dir
+const EvidenceDir = store.EvidenceDir
 
 // maxEvidence limits the files about one hospital in a study, so that a malicious one cannot fill the disk. One proof is enough to
 // expel it, and each can hold all deals of a round.
@@ -27,14 +27,14 @@ func (n *Node) saveEvidence() error {
 
 	number := round.Described().Round
 	for _, e := range round.Evidence() {
-		file := evidence.File{Study: evidence.StudyKey(n.study.Hash), Round: number, Hospital: n.hospital.Roster.Name(e.Liar)}
+		file := store.EvidenceFile{Study: store.StudyKey(n.study.Hash), Round: number, Hospital: n.hospital.Roster.Name(e.Liar)}
 		name := filepath.Join(n.hospital.Home, EvidenceDir, file.Name())
 		if n.savedEvidence[name] {
 			continue
 		}
 		n.savedEvidence[name] = true
 
-		existing := slices.DeleteFunc(evidence.List(n.hospital.Home), func(other evidence.File) bool { return !file.SameCase(other) })
+		existing := slices.DeleteFunc(store.ListEvidence(n.hospital.Home), func(other store.EvidenceFile) bool { return !file.SameCase(other) })
 		if len(existing) >= maxEvidence {
 			continue
 		}

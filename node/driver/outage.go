@@ -5,14 +5,14 @@ import (
 	"errors"
 	"time"
 
-	"consilium/node/trainer/outage"
+	"consilium/node/health"
 )
 
 // This file holds this hospital's answer back while its program may recover: see package outage.
 
 // holdBack reports whether the round is to wait for another attempt at an update that has failed.
 func (n *Node) holdBack(failure error) bool {
-	cause, isOutage := errors.AsType[*outage.Error](failure)
+	cause, isOutage := errors.AsType[*health.OutageError](failure)
 	isKnown := n.cfg.Outages.Cause() != nil
 	if !isOutage || !n.mayHold(cause) {
 		return false
@@ -27,7 +27,7 @@ func (n *Node) holdBack(failure error) bool {
 }
 
 // mayHold reports whether the study needs this hospital's update, and may still wait for it.
-func (n *Node) mayHold(cause *outage.Error) bool {
+func (n *Node) mayHold(cause *health.OutageError) bool {
 	if !n.pacedStep().HasFailed(int(n.tries)) {
 		return false
 	}

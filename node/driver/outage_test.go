@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"consilium/node/trainer/outage"
+	"consilium/node/health"
 	"consilium/protocol"
 )
 
@@ -33,7 +33,7 @@ type recovering struct {
 
 func (w recovering) Update(a Attempt) (protocol.Vector, error) {
 	if time.Now().Before(w.until) {
-		return nil, &outage.Error{Err: errors.New("its disk is away")}
+		return nil, &health.OutageError{Err: errors.New("its disk is away")}
 	}
 	w.updates.Add(1)
 	time.Sleep(3 * time.Second)
@@ -49,7 +49,7 @@ func TestAStudyOutlastsTheOutageOfAHospitalThatItsSumsRequire(t *testing.T) {
 		f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 			cfg := f.config(i)
 			cfg.Guard = requiring(4)
-			cfg.Outages = &outage.Wait{}
+			cfg.Outages = &health.OutageWait{}
 			if i == 3 {
 				cfg.Progress = func(p Progress) {
 					if p.NoUpdate != "" {

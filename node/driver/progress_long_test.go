@@ -13,11 +13,11 @@ import (
 	"consilium/internal/test/churn"
 	"consilium/internal/test/long"
 	"consilium/protocol"
-	"consilium/protocol/liveness"
+	"consilium/protocol/protocoltest"
 )
 
 // play runs the schedule, and returns the exception under which it stands still, if it does.
-func (c *churning) play() (exception liveness.Exception) {
+func (c *churning) play() (exception protocoltest.Exception) {
 	began := time.Now()
 	for _, e := range c.schedule.Events {
 		<-time.After(e.At - time.Since(began))
@@ -26,7 +26,7 @@ func (c *churning) play() (exception liveness.Exception) {
 
 	staying := c.schedule.Staying
 	if c.advances(staying, 10*time.Minute) {
-		return liveness.None
+		return protocoltest.NoException
 	}
 
 	exception = c.excuse(staying)
@@ -35,7 +35,7 @@ func (c *churning) play() (exception liveness.Exception) {
 		for _, p := range staying.Parties() {
 			named = named.Or(c.statuses[p-1].Indispensable)
 		}
-		if exception == liveness.None || named.Len() == 0 {
+		if exception == protocoltest.NoException || named.Len() == 0 {
 			c.t.Errorf("%v stand still under the exception %q\n%v\n%+v", staying, exception, c.schedule.Events, c.statuses)
 		}
 	})
@@ -44,7 +44,7 @@ func (c *churning) play() (exception liveness.Exception) {
 	if absent := named.Minus(staying).Parties(); len(absent) > 0 {
 		staying.Add(absent[0])
 		c.apply(absent[0], churn.Return)
-		if !c.advances(staying, 10*time.Minute) && c.excuse(staying) != liveness.HolderLeft {
+		if !c.advances(staying, 10*time.Minute) && c.excuse(staying) != protocoltest.HolderLeft {
 			c.locked(func() {
 				c.t.Errorf("the return of %d has not helped\n%v\n%+v", absent[0], c.schedule.Events, c.statuses)
 			})
@@ -54,7 +54,7 @@ func (c *churning) play() (exception liveness.Exception) {
 }
 
 // excuse asks the oracle about a standstill of these hospitals.
-func (c *churning) excuse(online protocol.Set) (exception liveness.Exception) {
+func (c *churning) excuse(online protocol.Set) (exception protocoltest.Exception) {
 	for _, p := range online.Parties() {
 		n := c.nodes[p-1]
 		reply := make(chan []protocol.Message, 1)

@@ -19,7 +19,7 @@ import (
 	"consilium/node/backup"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
-	"consilium/protocol/liveness"
+	"consilium/protocol/protocoltest"
 	"consilium/protocol/scheme"
 )
 
@@ -36,7 +36,7 @@ type churning struct {
 	sealedTo *age.HybridIdentity
 
 	mu       sync.Mutex
-	oracle   *liveness.Oracle
+	oracle   *protocoltest.Oracle
 	cutOff   protocol.Set
 	sums     []int // that have included each hospital since the last count began
 	statuses []protocol.Status
@@ -51,7 +51,7 @@ func withChurn(t *testing.T, s churn.Schedule, schemeName string, test func(*chu
 		keys:     make([]*scheme.PaillierKey, n),
 		nodes:    make([]*Node, n),
 		stops:    make([]func(), n),
-		oracle:   liveness.NewOracle(s.Thresholds, schemeName),
+		oracle:   protocoltest.NewOracle(s.Thresholds, schemeName),
 		sums:     make([]int, n),
 		statuses: make([]protocol.Status, n),
 		states:   map[uint64]string{},

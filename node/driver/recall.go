@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"consilium/node/health"
-	"consilium/node/store/restore"
+	"consilium/node/store"
 	"consilium/protocol"
 	"consilium/protocol/pacing"
 )
@@ -18,7 +18,7 @@ import (
 // memoryLoss is the driver's state for detecting messages that this home has signed and forgotten.
 type memoryLoss struct {
 	restored     bool // the home may have forgotten messages of the next round that it enters
-	mark         *restore.Mark
+	mark         *store.RestoreMark
 	recall       *pacing.Recall // nil unless restored
 	recalling    bool           // it is asking for the messages of its round
 	peersSeen    protocol.Set   // hospitals that have reported their round since this node started
@@ -28,7 +28,7 @@ type memoryLoss struct {
 
 // checkRestored starts the recovery if the home was restored from a backup, and this study has not completed a recall since.
 func (n *Node) checkRestored() (err error) {
-	if n.mark, err = restore.Read(n.hospital.Home, n.dir); err != nil || n.mark.State == restore.Intact {
+	if n.mark, err = store.ReadRestoreMark(n.hospital.Home, n.dir); err != nil || n.mark.State == store.Intact {
 		return err
 	}
 
@@ -41,7 +41,7 @@ func (n *Node) checkRestored() (err error) {
 
 	n.restored = true
 	n.recall = pacing.NewRecall(n.hospital.Self, n.round, n.thresholds(), n.study.Deadlines)
-	if n.mark.State == restore.PresumedNew {
+	if n.mark.State == store.PresumedNew {
 		n.recall.PresumeNew()
 	}
 	return nil

@@ -11,8 +11,8 @@ import (
 	"consilium/internal/base/panics"
 	"consilium/node"
 	"consilium/node/driver/ratchet"
+	"consilium/node/health"
 	"consilium/node/store"
-	"consilium/node/trainer/outage"
 	"consilium/protocol"
 	"consilium/protocol/pacing"
 	"consilium/protocol/scheme"
@@ -66,8 +66,8 @@ type current struct {
 	rule        Rule          // the guard's, for this round
 	opened      []*store.Part // parts to close with the round
 	started     time.Time
-	trained     bool          // the round has its update, or none will come
-	heldBack    *outage.Error // why this hospital has not answered yet, or nil
+	trained     bool                // the round has its update, or none will come
+	heldBack    *health.OutageError // why this hospital has not answered yet, or nil
 	sentOpening bool
 	dealt       int      // see Progress.Dealt
 	applied     *applied // set once the sum is known

@@ -10,7 +10,6 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 
-	"consilium/node/scryptcost"
 	"consilium/paillier"
 )
 
@@ -69,7 +68,7 @@ func Passphrase(text string) (age.Recipient, age.Identity, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	recipient.SetWorkFactor(scryptcost.Backup) // log₂ of scrypt's cost N
+	recipient.SetWorkFactor(BackupScryptCost) // log₂ of scrypt's cost N
 	own, err := age.NewScryptIdentity(text)
 	return recipient, own, err
 }

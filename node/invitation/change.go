@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"consilium/node/roster"
-	"consilium/node/roster/addrbook"
 	"consilium/protocol"
 )
 
@@ -297,11 +296,11 @@ func (s *State) hearGuest(i *Invited, m *Message) (*Refused, error) {
 
 // holderOf returns the hospital of the next roster that is reached at one of these addresses, or "".
 func (s *State) holderOf(addresses []string) (string, error) {
-	if addrbook.Overlap(addresses, s.card.Addresses) {
+	if roster.AddressesOverlap(addresses, s.card.Addresses) {
 		return s.Name, nil
 	}
 	for _, i := range s.Invited {
-		if i.Card != nil && !s.isMember(i.Name) && addrbook.Overlap(addresses, i.Card.Addresses) {
+		if i.Card != nil && !s.isMember(i.Name) && roster.AddressesOverlap(addresses, i.Card.Addresses) {
 			return i.Name, nil
 		}
 	}
@@ -310,11 +309,11 @@ func (s *State) holderOf(addresses []string) (string, error) {
 	}
 
 	for i, member := range s.Current.Members {
-		current, err := addrbook.Addresses(s.home, s.Current, protocol.Party(i+1)) // the roster's may be vacant by now
+		current, err := roster.LatestAddresses(s.home, s.Current, protocol.Party(i+1)) // the roster's may be vacant by now
 		if err != nil {
 			return "", err
 		}
-		if !slices.Contains(s.Removed, member.Name) && addrbook.Overlap(addresses, current) {
+		if !slices.Contains(s.Removed, member.Name) && roster.AddressesOverlap(addresses, current) {
 			return member.Name, nil
 		}
 	}

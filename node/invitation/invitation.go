@@ -13,7 +13,6 @@ import (
 	"github.com/multiformats/go-multiaddr"
 
 	"consilium/node/roster"
-	"consilium/node/roster/armor"
 )
 
 // Invitation lets one hospital join a federation, once. It is a bearer token: whoever has it can use it.
@@ -60,7 +59,7 @@ func (i *Invitation) String() string {
 	for _, part := range [][]byte{[]byte(i.By), []byte(i.Name), where} {
 		b = append(append(b, byte(len(part))), part...)
 	}
-	return armor.Encode(prefix, b)
+	return roster.EncodeArmor(prefix, b)
 }
 
 var errAltered = errors.New("this invitation was cut off or altered on its way: copy the whole line again, from hn1- to its end, or ask " +
@@ -71,19 +70,19 @@ func Decode(text string) (*Invitation, error) {
 	if len(text) > maxText {
 		return nil, errAltered
 	}
-	b, err := armor.Decode(prefix, text)
+	b, err := roster.DecodeArmor(prefix, text)
 	switch {
-	case errors.Is(err, armor.ErrNoPrefix) && anyVersion.MatchString(armor.Normalise(text)):
+	case errors.Is(err, roster.ErrNoPrefix) && anyVersion.MatchString(roster.NormaliseArmor(text)):
 		return nil, errors.New("this invitation comes from another version of the program: install the version that the inviting " +
 			"hospital runs")
-	case errors.Is(err, armor.ErrNoPrefix):
+	case errors.Is(err, roster.ErrNoPrefix):
 		return nil, errors.New("this is not an invitation: expected one line that begins with hn1-")
 	case err != nil:
 		return nil, errAltered
 	}
 
 	i, err := parse(b)
-	if err == nil && i.String() != armor.Encode(prefix, b) {
+	if err == nil && i.String() != roster.EncodeArmor(prefix, b) {
 		err = errors.New("its encoding is not canonical")
 	}
 	if err != nil {

@@ -9,18 +9,18 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/roster/armor"
-	"consilium/node/scryptcost"
+	"consilium/node/identity"
+	"consilium/node/roster"
 	"consilium/protocol"
 )
 
 // littleWork makes codes cheap: most tests do not depend on their cost.
 const littleWork = 1
 
-var fullWork = scryptcost.Code
+var fullWork = identity.CodeScryptCost
 
 func TestMain(m *testing.M) {
-	scryptcost.Code = littleWork
+	identity.CodeScryptCost = littleWork
 	m.Run()
 }
 
@@ -92,8 +92,8 @@ func TestAnAlteredInvitationSaysSo(t *testing.T) {
 func TestTheCode(t *testing.T) {
 	long.SkipIfShort(t)
 
-	scryptcost.Code = fullWork
-	defer func() { scryptcost.Code = littleWork }()
+	identity.CodeScryptCost = fullWork
+	defer func() { identity.CodeScryptCost = littleWork }()
 	code, err := Code(protocol.Hash{1, 2, 3})
 	require.NoError(t, err)
 	if code != "2b4h 363u gdhj 6gxw" {
@@ -111,7 +111,7 @@ func TestTheCode(t *testing.T) {
 	}
 }
 
-func lettersOf(text string) string { return strings.ReplaceAll(armor.Normalise(text), "-", "") }
+func lettersOf(text string) string { return strings.ReplaceAll(roster.NormaliseArmor(text), "-", "") }
 
 func FuzzInvitation(f *testing.F) {
 	f.Add(example(f).String())
@@ -126,7 +126,7 @@ func FuzzInvitation(f *testing.F) {
 // FuzzParse fuzzes the content behind the checksum, which random bytes would not pass.
 func FuzzParse(f *testing.F) {
 	text := example(f).String()
-	b, err := armor.Decode(prefix, text)
+	b, err := roster.DecodeArmor(prefix, text)
 	require.NoError(f, err)
 	f.Add(b)
 	f.Add(append(append(make([]byte, 68), 255), make([]byte, 300)...)) // the longest part: anybody can compute the checksum after it

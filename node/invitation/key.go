@@ -10,7 +10,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
-	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
 	"consilium/paillier"
 )
@@ -84,7 +83,7 @@ func (s *State) expectedKey(offered []*roster.Roster) (*roster.Roster, error) {
 		return ceremony.Successor(s.home, s.id, s.Current), nil
 	}
 
-	request, err := keyrequest.Read(s.home, s.Current.Hash().String())
+	request, err := ReadKeyRequest(s.home, s.Current.Hash().String())
 	if request == nil || err != nil {
 		return nil, nil // the key maker reports a damaged request
 	}
@@ -114,7 +113,7 @@ func (s *State) describeKeyOffer(r *roster.Roster) (string, error) {
 	}
 	if s.Current != nil && !s.holdsKey() && r.TookPart(s.home) == nil {
 		if expected, err := s.expectedKey([]*roster.Roster{r}); expected == nil {
-			terms := keyrequest.Terms{Bits: key.Bits(), Insecure: r.InsecureTestKey}
+			terms := Terms{Bits: key.Bits(), Insecure: r.InsecureTestKey}
 			return fmt.Sprintf("The holders have made %s, to which this hospital has not agreed. To accept it: `%s`", terms, terms.Command()), err
 		}
 	}

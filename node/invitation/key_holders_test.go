@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/paillier/testkey"
@@ -62,7 +61,7 @@ func TestMembersAcceptAKeyOnlyFromAllHolders(t *testing.T) {
 	}
 	accepts := func(h *hospital, bits int, next *roster.Roster) bool {
 		if bits > 0 {
-			require.NoError(t, keyrequest.New(current.Hash().String(), keyrequest.Terms{Bits: bits, Insecure: true}).Write(h.home))
+			require.NoError(t, NewKeyRequest(current.Hash().String(), Terms{Bits: bits, Insecure: true}).Write(h.home))
 		}
 		m := &Message{}
 		require.NoError(t, m.add(next))

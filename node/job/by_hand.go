@@ -11,7 +11,6 @@ import (
 	"consilium/node/store"
 	"consilium/node/store/studyfiles"
 	"consilium/node/study"
-	"consilium/node/study/newstudy"
 	"consilium/protocol"
 )
 
@@ -35,7 +34,7 @@ func FindByHand(home string, written *study.Study, t protocol.Thresholds) (*ByHa
 		return nil, err
 	}
 	if text == nil {
-		completed, err := newstudy.Complete(written, newstudy.Federation{Thresholds: t}, study.Beside(written.Folder()))
+		completed, err := study.Complete(written, study.Federation{Thresholds: t}, study.Beside(written.Folder()))
 		if err != nil {
 			return nil, err
 		}

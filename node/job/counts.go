@@ -6,7 +6,7 @@ import (
 
 	"consilium/model"
 	"consilium/model/table"
-	"consilium/node/record/auditlog"
+	"consilium/node/record"
 	"consilium/node/rounds"
 	"consilium/node/study"
 )
@@ -65,7 +65,7 @@ func (j *Job) setUsed(rows *table.Table, isUsed func(row int) bool) {
 func everyRow(int) bool { return true }
 
 // recordedCounts returns what the record keeps of Counts.
-func (j *Job) recordedCounts() *auditlog.Counts {
+func (j *Job) recordedCounts() *record.Counts {
 	counts := j.Counts
 	counts.Program = j.Study.Kind() == study.Program && !j.Helps()
 	return &counts

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/model/analysis"
 	"consilium/model/holdout"
-	"consilium/model/recoding"
 	"consilium/node"
 	"consilium/node/memory"
 	"consilium/node/policy"
@@ -48,7 +48,7 @@ func (j *Job) Earlier() (all []string) {
 	var advice []string
 	for _, n := range j.Sums.Near() {
 		all = append(all, n.String())
-		if recoding.IsCondition(n.Now.Condition) {
+		if analysis.IsRecoding(n.Now.Condition) {
 			advice = words.Add(advice, "Its author can keep the earlier model.")
 		} else {
 			advice = words.Add(advice, memory.Advice)

@@ -17,11 +17,10 @@ import (
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"
-	"consilium/node/budget/charges"
 	"consilium/node/identity"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/policy"
-	"consilium/node/record/auditlog"
+	"consilium/node/record"
 	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -64,7 +63,7 @@ type Job struct {
 	Changed  bool            // the study keeps the rows that it began with, and the table has others by now
 	Rows     int             // of the table
 	Used     int             // by the study
-	Counts   auditlog.Counts // the patients behind Rows and Used
+	Counts   record.Counts   // the patients behind Rows and Used
 	Columns  int             // used by the study
 	Missing  []table.Missing // variables whose missing values leave rows out
 	Patients *table.Table    // patients that the questions are about; nil for other studies
@@ -277,7 +276,7 @@ func (j *Job) checkBudget() error {
 	if j.repeats && !j.began && !j.Study.Samples() { // DP-SGD clips all rows of a patient together
 		return errRepeatedPatients
 	}
-	if paid, err := charges.Paid(j.Home, j.dir()); err != nil || paid {
+	if paid, err := budget.Paid(j.Home, j.dir()); err != nil || paid {
 		return err
 	}
 	return budget.Bill{Study: j.Study.Name, Charge: j.Study.Charge()}.Afford(j.Home)
@@ -294,7 +293,7 @@ func (j *Job) findKey() error {
 		return err
 	}
 	if public == nil {
-		if progress, _ := keyrequest.ReadProgress(j.Home, j.Roster.Hash().String()); progress.UnderWay() {
+		if progress, _ := invitation.ReadKeyProgress(j.Home, j.Roster.Hash().String()); progress.UnderWay() {
 			return errors.New("the study's scheme is paillier, and the members are still making the key: propose the study when it is " +
 				"made. `hospital-node status` shows the progress")
 		} else if len(progress.Proposals) > 0 {

@@ -11,7 +11,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/nodetest"
 	"consilium/node/policy"
-	"consilium/node/record/auditlog"
+	"consilium/node/record"
 	"consilium/node/rounds"
 	"consilium/node/study"
 )
@@ -98,7 +98,7 @@ func TestAJobCountsWhomItUses(t *testing.T) {
 	} {
 		j, err := jobOf(t, "", c.study)
 		require.NoError(t, err)
-		if want := (auditlog.Counts{Patients: 60, Used: c.patients}); j.Rows != 120 || j.Used != c.rows || j.Counts != want {
+		if want := (record.Counts{Patients: 60, Used: c.patients}); j.Rows != 120 || j.Used != c.rows || j.Counts != want {
 			t.Errorf("%s: %d of %d rows and %+v, want %d of 120 and %+v", c.study, j.Used, j.Rows, j.Counts, c.rows, want)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"consilium/node/rounds"
-	"consilium/node/store/restore"
+	"consilium/node/store"
 	"consilium/node/tables/binding"
 	"consilium/protocol"
 )
@@ -29,12 +29,12 @@ func (r *run) runBound(ctx context.Context, cfg rounds.Config) (state []byte, er
 	if err != nil {
 		return nil, err
 	}
-	mark, err := restore.Read(r.Home, r.dir())
+	mark, err := store.ReadRestoreMark(r.Home, r.dir())
 	if err != nil {
 		return nil, err
 	}
 
-	restored := mark.State != restore.Intact
+	restored := mark.State != store.Intact
 	bound := make(chan struct{})
 	if restored {
 		cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error { return r.awaitBinding(ctx, round, bound) }

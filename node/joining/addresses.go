@@ -7,7 +7,6 @@ import (
 	"consilium/node/frame"
 	"consilium/node/invitation"
 	"consilium/node/roster"
-	"consilium/node/roster/addrbook"
 )
 
 // A roster keeps the addresses with which its members joined, and members learn later ones from each other. A new member may reach
@@ -19,7 +18,7 @@ func (j *joiner) writeMoves(w io.Writer, reply []byte) error {
 	if j.inForce == nil {
 		return nil
 	}
-	known, err := addrbook.ReadAll(j.home, j.inForce)
+	known, err := roster.ReadMoves(j.home, j.inForce)
 	if err != nil || len(known) == 0 {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 	"consilium/node/ceremony"
 	"consilium/node/identity"
 	"consilium/node/invitation"
-	"consilium/node/invitation/keyrequest"
 	"consilium/node/mpc"
 	"consilium/node/roster"
 	"consilium/paillier"
@@ -23,12 +22,12 @@ import (
 // attempt is one run of the key ceremony. It occupies the hospital as a study does, because a hospital that has endorsed the key
 // can neither start nor resume a study under the old roster. At a member that will not hold the key it does nothing else.
 type attempt struct {
-	terms  keyrequest.Terms
+	terms  invitation.Terms
 	mesh   *mpc.Mesh // nil at a member that will not hold the key
 	cancel context.CancelFunc
 	done   chan struct{}
 	report *mpc.KeyReport // valid once done is closed
-	err    error               // likewise
+	err    error          // likewise
 
 	mu              sync.Mutex
 	progress        keygen.Progress
@@ -38,7 +37,7 @@ type attempt struct {
 }
 
 // startAttempt claims the hospital and runs the ceremony in a goroutine. It returns nil if a study has claimed the hospital first.
-func (k *keyMaker) startAttempt(ctx context.Context, terms keyrequest.Terms) *attempt {
+func (k *keyMaker) startAttempt(ctx context.Context, terms invitation.Terms) *attempt {
 	// The ceremony claims the hospital as a study would, and adds nothing to the status.
 	if k.hospital.Study(func(*node.Status) {}) != nil {
 		return nil
@@ -164,7 +163,7 @@ func (a *attempt) finishing() bool {
 }
 
 // describe returns a line of progress for the operator, and the state of the search for a modulus while that runs.
-func (a *attempt) describe() (line string, search *keyrequest.Search) {
+func (a *attempt) describe() (line string, search *invitation.KeySearch) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
@@ -177,7 +176,7 @@ func (a *attempt) describe() (line string, search *keyrequest.Search) {
 	case keygen.StageSearch:
 		stage = fmt.Sprintf("finding a modulus takes %.0f candidates on average", p.ExpectedProducts)
 		if tried := p.Products - a.stageStartCount; tried > 0 {
-			search = keyrequest.NewSearch(p.Products, tried, a.reported.Sub(a.since), p.ExpectedProducts)
+			search = invitation.NewKeySearch(p.Products, tried, a.reported.Sub(a.since), p.ExpectedProducts)
 			stage = fmt.Sprintf("%s (%d candidates so far)", search, p.Products)
 		}
 	case keygen.StageShare:

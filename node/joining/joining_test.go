@@ -20,7 +20,7 @@ import (
 	"consilium/node/ipc"
 	"consilium/node/nodetest"
 	"consilium/node/roster"
-	"consilium/testnet/ports"
+	"consilium/testnet/rig"
 )
 
 func TestMain(m *testing.M) { nodetest.Main(m) }
@@ -84,7 +84,7 @@ func newHospital(t *testing.T, name string, reachable bool) *hospital {
 	h := &hospital{t: t, home: t.TempDir()}
 	h.settings = node.Settings{Name: name, Listen: []string{}, Addresses: []string{}, Relay: reachable}
 	if reachable {
-		free, err := ports.Free(1)
+		free, err := rig.FreePorts(1)
 		require.NoError(t, err)
 		h.settings.Listen = []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[0])}
 		h.settings.Addresses = h.settings.Listen

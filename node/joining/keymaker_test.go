@@ -12,15 +12,15 @@ import (
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/identity"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/mpc"
 	"consilium/paillier"
 )
 
-var testTerms = keyrequest.Terms{Bits: paillier.InsecureTestBits, Insecure: true}
+var testTerms = invitation.Terms{Bits: paillier.InsecureTestBits, Insecure: true}
 
-func (h *hospital) requestKey(terms keyrequest.Terms) *keyrequest.Request {
-	r := keyrequest.New(h.roster().Hash().String(), terms)
+func (h *hospital) requestKey(terms invitation.Terms) *invitation.KeyRequest {
+	r := invitation.NewKeyRequest(h.roster().Hash().String(), terms)
 	require.NoError(h.t, r.Write(h.home))
 	return r
 }
@@ -30,9 +30,9 @@ func (h *hospital) awaitKeyLine(want string) {
 	h.t.Helper()
 	hash := h.roster().Hash().String()
 	await.State(h.t, h.settings.Name+" reports "+want, func() (string, bool) {
-		p, err := keyrequest.ReadProgress(h.home, hash)
+		p, err := invitation.ReadKeyProgress(h.home, hash)
 		require.NoError(h.t, err)
-		r, err := keyrequest.Read(h.home, hash)
+		r, err := invitation.ReadKeyRequest(h.home, hash)
 		require.NoError(h.t, err)
 		return p.Line, (r == nil || r.ID == p.Request) && strings.Contains(p.Line, want)
 	})
@@ -60,13 +60,13 @@ func TestRunningNodesMakeAKey(t *testing.T) {
 
 	bern.requestKey(testTerms)
 	chur.awaitKeyLine("bern proposes an insecure Paillier test key of 512 bits")
-	aachen.requestKey(keyrequest.Terms{Bits: 640, Insecure: true})
+	aachen.requestKey(invitation.Terms{Bits: 640, Insecure: true})
 	bern.awaitKeyLine("aachen asks for an insecure Paillier test key of 640 bits instead and chur has not agreed")
 	await.Until(t, "chur knows both proposals", func() bool {
-		p, err := keyrequest.ReadProgress(chur.home, chur.roster().Hash().String())
+		p, err := invitation.ReadKeyProgress(chur.home, chur.roster().Hash().String())
 		return err == nil && len(p.Proposals) == 2
 	})
-	rejection := keyrequest.New(chur.roster().Hash().String(), keyrequest.Terms{})
+	rejection := invitation.NewKeyRequest(chur.roster().Hash().String(), invitation.Terms{})
 	rejection.Withdrawn = "not today"
 	require.NoError(t, rejection.Write(chur.home))
 	unchanged("not today")

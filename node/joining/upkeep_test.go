@@ -17,7 +17,6 @@ import (
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
-	"consilium/node/invitation/keyrequest"
 	"consilium/node/ipc"
 	"consilium/node/nodetest"
 	"consilium/node/roster/removal"
@@ -118,10 +117,10 @@ func TestARequestForAKeyWakesAllMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := runIdleMembers(t, 3)
 		hash := all[0].keys.roster
-		require.NoError(t, keyrequest.New(hash, testTerms).Write(all[0].home))
+		require.NoError(t, invitation.NewKeyRequest(hash, testTerms).Write(all[0].home))
 
 		time.Sleep(idleInterval / 3)
-		if p, err := keyrequest.ReadProgress(all[1].home, hash); err != nil || len(p.Proposals) != 1 {
+		if p, err := invitation.ReadKeyProgress(all[1].home, hash); err != nil || len(p.Proposals) != 1 {
 			t.Errorf("a peer reports %+v, %v; want the proposal", p, err)
 		}
 	})

@@ -12,7 +12,6 @@ import (
 	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/roster"
-	"consilium/node/roster/addrbook"
 	"consilium/node/store"
 	"consilium/node/streams"
 )
@@ -140,7 +139,7 @@ func (j *joiner) askUntilMember(ctx context.Context, i *invitation.Invitation) e
 			r, err := j.settle(s)
 			if member = signed && r != nil && askErr == nil; member {
 				// The moves come first, since a home with a roster never asks its inviter again.
-				if err := addrbook.WriteValid(j.home, r, j.inviterMoves); err != nil {
+				if err := roster.WriteValidMoves(j.home, r, j.inviterMoves); err != nil {
 					return err
 				}
 				return s.Adopt(r)

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/model/na"
-	"consilium/model/recoding"
+	"consilium/model/analysis"
+	"consilium/model/table"
 	"consilium/node/store"
 )
 
@@ -51,13 +51,13 @@ func (q question) described(variable string, cut func(condition string) (variabl
 // exposes returns the variable of one of the question's conditions, and reports whether that is a small group which another network
 // may read differently.
 func (q question) exposes(condition string, other question) (variable string, isExposed bool) {
-	if name, found := recoding.CutExposed(condition); found {
-		isInput := other.patients(na.Recorded(name)) != nil
-		return name, isInput && q.described(name, recoding.CutCoded) != other.described(name, recoding.CutCoded)
+	if name, found := analysis.CutExposed(condition); found {
+		isInput := other.patients(table.RecordedCondition(name)) != nil
+		return name, isInput && q.described(name, analysis.CutCoded) != other.described(name, analysis.CutCoded)
 	}
-	if name, found := recoding.CutRare(condition); found {
-		levels := other.described(name, recoding.CutListed)
-		return name, levels != "" && levels != q.described(name, recoding.CutListed)
+	if name, found := analysis.CutRare(condition); found {
+		levels := other.described(name, analysis.CutListed)
+		return name, levels != "" && levels != q.described(name, analysis.CutListed)
 	}
 	return "", false
 }
@@ -78,7 +78,7 @@ func (m *Memory) compareCodings(groups []store.Used) (found []Near) {
 			}
 			if patients > 0 {
 				found = append(found, Near{
-					Now:    Group{Study: now[0].Study, Question: now[0].Question, Condition: recoding.Exposed(variable)},
+					Now:    Group{Study: now[0].Study, Question: now[0].Question, Condition: analysis.ExposedCondition(variable)},
 					Study:  before[0].Study,
 					Before: before[0].Question,
 					More:   patients,

@@ -7,7 +7,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/holdout"
-	"consilium/model/na"
+	"consilium/model/table"
 	"consilium/node/policy"
 )
 
@@ -20,7 +20,7 @@ func TestTheSidesOfAReleasedNetworkAreCompared(t *testing.T) {
 
 	// Release 0.11.0 has stored all patients together, and each of them stands for two equal rows.
 	all := patients(0, 400)
-	released := []Group{{Study: "old", Question: "Q", Patients: all}, {Study: "old", Question: "Q", Condition: na.Recorded("age"), Patients: all}}
+	released := []Group{{Study: "old", Question: "Q", Patients: all}, {Study: "old", Question: "Q", Condition: table.RecordedCondition("age"), Patients: all}}
 	require.NoError(t, m.Keep("1", released))
 
 	sides := func(fewerTrained, fewerTested int) []Group {

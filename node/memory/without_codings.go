@@ -5,9 +5,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"consilium/model/na"
-	"consilium/model/recoding"
-	"consilium/node/memory/recollect"
+	"consilium/model/analysis"
+	"consilium/model/table"
 	"consilium/node/store"
 )
 
@@ -28,19 +27,19 @@ func (m *Memory) Unknown() string {
 // simplifies, or a release up to 0.13.0 has begun it, and a policy must not refuse it halfway for a warning that is new.
 func (m *Memory) wasBegunWithoutListings(hash string) bool {
 	isOwn := func(u store.Used) bool { return u.Hash == hash }
-	isOwnListing := func(u store.Used) bool { return isOwn(u) && recoding.IsListing(u.Condition) }
+	isOwnListing := func(u store.Used) bool { return isOwn(u) && analysis.IsListing(u.Condition) }
 	return slices.ContainsFunc(m.before, isOwn) && !slices.ContainsFunc(m.before, isOwnListing)
 }
 
 // withoutLateCodings keeps such a study recognisable. Nor does a study that release 0.14.0 has begun gain the groups of unlisted values.
 func (m *Memory) withoutLateCodings(hash string, groups []Group) []Group {
 	if m.wasBegunWithoutListings(hash) {
-		return slices.DeleteFunc(slices.Clone(groups), func(g Group) bool { return recoding.IsCondition(g.Condition) })
+		return slices.DeleteFunc(slices.Clone(groups), func(g Group) bool { return analysis.IsRecoding(g.Condition) })
 	}
 
 	stored := slices.DeleteFunc(slices.Clone(m.before), func(u store.Used) bool { return u.Hash != hash })
 	return slices.DeleteFunc(slices.Clone(groups), func(g Group) bool {
-		_, isRare := recoding.CutRare(g.Condition)
+		_, isRare := analysis.CutRare(g.Condition)
 		isSame := func(u store.Used) bool {
 			return u.Condition == g.Condition && slices.Equal(u.Patients, m.bitmapOf(g.Patients))
 		}
@@ -53,7 +52,7 @@ func (m *Memory) withoutLateCodings(hash string, groups []Group) []Group {
 func (m *Memory) withReleasedCodings(groups []store.Used) []store.Used {
 	var current [][]byte
 	for _, u := range groups {
-		if u.Hash == "" && na.IsRecorded(u.Condition) {
+		if u.Hash == "" && table.IsRecorded(u.Condition) {
 			current = append(current, u.Patients)
 		}
 	}
@@ -63,14 +62,14 @@ func (m *Memory) withReleasedCodings(groups []store.Used) []store.Used {
 		isShared := func(patients []byte) bool {
 			return slices.ContainsFunc(intersect(u.Patients, patients), func(b byte) bool { return b != 0 })
 		}
-		if u.Hash != "" && na.IsRecorded(u.Condition) && !slices.Contains(hashes, u.Hash) && slices.ContainsFunc(current, isShared) {
+		if u.Hash != "" && table.IsRecorded(u.Condition) && !slices.Contains(hashes, u.Hash) && slices.ContainsFunc(current, isShared) {
 			hashes = append(hashes, u.Hash)
 		}
 	}
 	hashes = slices.DeleteFunc(hashes, func(hash string) bool { return !m.wasBegunWithoutListings(hash) })
 
 	// A question that the rules have refused has stored nothing, and stays forgotten.
-	for hash, recollected := range recollect.Codings(m.home, hashes) {
+	for hash, recollected := range recollectCodings(m.home, hashes) {
 		for _, g := range recollected {
 			if at := slices.IndexFunc(m.before, func(u store.Used) bool { return u.Hash == hash && u.Question == g.Question }); at >= 0 {
 				u := m.before[at]

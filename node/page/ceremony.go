@@ -4,20 +4,20 @@ import (
 	"fmt"
 
 	"consilium/internal/base/words"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 )
 
 // ceremony returns the start page's sentences about a distributed Paillier key generation. There are none unless this hospital has
 // agreed to a key that is not made yet.
 func (p *Server) ceremony() []string {
-	progress, err := keyrequest.ReadProgress(p.hospital.Home, p.hospital.Roster.Hash().String())
+	progress, err := invitation.ReadKeyProgress(p.hospital.Home, p.hospital.Roster.Hash().String())
 	if err != nil { // package joining logs a damaged report
 		return nil
 	}
 	return describeCeremony(progress)
 }
 
-func describeCeremony(progress keyrequest.Progress) []string {
+func describeCeremony(progress invitation.KeyProgress) []string {
 	switch search := progress.Search; {
 	case !progress.UnderWay():
 		return nil

@@ -13,9 +13,9 @@ import (
 
 	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
-	"consilium/node/disk"
+	"consilium/node"
 	"consilium/node/service"
-	"consilium/node/store/evidence"
+	"consilium/node/store"
 )
 
 //go:embed views/*.html.tmpl
@@ -86,7 +86,7 @@ func describeHome(home string) string {
 // describeEvidence names the hospitals against which a home has proof, or returns "".
 func describeEvidence(home string) string {
 	var names []string
-	for _, f := range evidence.OnePerHospital(home) {
+	for _, f := range store.EvidencePerHospital(home) {
 		names = append(names, words.Name(f.Hospital))
 	}
 	if names == nil {
@@ -100,9 +100,9 @@ func describeEvidence(home string) string {
 // describeDisk returns the warning of a full disk, or "". Unlike the operator's warning it has no figure, so it rarely changes.
 func describeDisk(home string) string {
 	switch {
-	case disk.IsFull(home):
+	case node.IsDiskFull(home):
 		return "The disk of this program is full. Until there is room, decisions and studies may fail here."
-	case disk.Warning(home) != "":
+	case node.DiskWarning(home) != "":
 		return "The disk of this program is nearly full."
 	}
 	return ""

@@ -7,7 +7,7 @@ import (
 
 	"consilium/model/curve"
 	"consilium/node/health"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
 )
@@ -50,7 +50,7 @@ func TestAFailingProgramIsTheHeadline(t *testing.T) {
 }
 
 func TestCeremonyShowsElapsedTimeAndChance(t *testing.T) {
-	progress := keyrequest.Progress{Request: "1", Line: "Making a key.", Search: &keyrequest.Search{Seconds: 250, Chance: 0.632}}
+	progress := invitation.KeyProgress{Request: "1", Line: "Making a key.", Search: &invitation.KeySearch{Seconds: 250, Chance: 0.632}}
 	if text := strings.Join(describeCeremony(progress), " "); !strings.Contains(text, "4 minutes so far") || !strings.Contains(text, " 63 ") {
 		t.Error(text)
 	}
@@ -60,7 +60,7 @@ func TestCeremonyShowsElapsedTimeAndChance(t *testing.T) {
 		t.Error(text)
 	}
 
-	progress.Failure = &keyrequest.Failure{}
+	progress.Failure = &invitation.KeyFailure{}
 	if text := describeCeremony(progress); text != nil {
 		t.Errorf("after its end: %q", text)
 	}

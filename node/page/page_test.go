@@ -18,17 +18,17 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/identity"
 	"consilium/node/nodetest"
 	"consilium/node/record"
-	"consilium/node/scryptcost"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
 )
 
-var fullWork = scryptcost.SignIn
+var fullWork = identity.SignInScryptCost
 
 func TestMain(m *testing.M) {
-	scryptcost.SignIn = 4
+	identity.SignInScryptCost = 4
 	nodetest.Main(m)
 }
 

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"consilium/node/record"
-	"consilium/node/record/register"
 	"consilium/node/study/catalogue"
 )
 
@@ -23,7 +22,7 @@ func TestOnlyARejectionIsShownAsOne(t *testing.T) {
 
 	got := fmt.Sprint(study.milestones("bern"))
 	for _, hospital := range []string{"aachen", "bern", "chur", "dresden"} {
-		got += fmt.Sprint(describeOwnDecisions(register.Read(study.Events, hospital, "")))
+		got += fmt.Sprint(describeOwnDecisions(record.Register(study.Events, hospital, "")))
 	}
 	for _, want := range []string{"Chur rejected it.", "Bern stopped it.", "Aachen took no further part.", "Dresden withdrew the approval.",
 		"Rejected by Chur", "Stopped by Bern", "Ended for Aachen", "Approval withdrawn by Dresden"} {
@@ -34,7 +33,7 @@ func TestOnlyARejectionIsShownAsOne(t *testing.T) {
 }
 
 func TestTheRegisterDeniesNoRecipientAfterARestore(t *testing.T) {
-	for _, e := range []register.Entry{{MayLackSteps: true}, {MayLackSteps: true, Recipients: []string{"bern", "chur"}, Smallest: 2}} {
+	for _, e := range []record.RegisterEntry{{MayLackSteps: true}, {MayLackSteps: true, Recipients: []string{"bern", "chur"}, Smallest: 2}} {
 		got := fmt.Sprint(describeRecipients(e, "Bern"), describeOwnDecisions(e))
 		if strings.Contains(got, "Nobody.") || strings.Contains(got, "None yet") || !strings.Contains(got, "restored from a backup") {
 			t.Errorf("after a restore: %s", got)

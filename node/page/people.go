@@ -19,7 +19,7 @@ import (
 	"golang.org/x/crypto/scrypt"
 
 	"consilium/internal/base/durable"
-	"consilium/node/scryptcost"
+	"consilium/node/identity"
 	"consilium/node/study"
 )
 
@@ -195,7 +195,7 @@ func (p *people) accept(token, passphrase string) (name, cookie string, err erro
 // deriveKey hashes a passphrase with scrypt, at a cost of about a tenth of a second and 32 MiB for each guess.
 func deriveKey(passphrase string, salt []byte) ([]byte, error) {
 	// r = 8 and p = 1 are the parameters that package scrypt recommends. The key has 32 bytes.
-	return scrypt.Key([]byte(passphrase), salt, 1<<scryptcost.SignIn, 8, 1, 32)
+	return scrypt.Key([]byte(passphrase), salt, 1<<identity.SignInScryptCost, 8, 1, 32)
 }
 
 var (

@@ -9,7 +9,6 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/record"
-	"consilium/node/record/register"
 	"consilium/node/tables"
 )
 
@@ -20,7 +19,7 @@ func TestAHospitalThatMissedARoundIsARecipient(t *testing.T) {
 	}
 
 	const want = "Aachen, Bern, Chur and Dresden received totals over the patients of 3 or more hospitals."
-	if got := describeRecipients(register.Read(events, "bern", ""), "Bern").Lines[0]; got != want {
+	if got := describeRecipients(record.Register(events, "bern", ""), "Bern").Lines[0]; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -15,7 +15,6 @@ import (
 	"consilium/model/localfit"
 	"consilium/model/outofrange"
 	"consilium/model/report"
-	"consilium/model/verdict"
 	"consilium/node/driver/attendance"
 	"consilium/node/results/resultdir"
 	"consilium/node/study"
@@ -124,7 +123,7 @@ func verdictsOf(answers []analysis.Answer, trainings []curve.Report) (all []verd
 		if r.Question < 1 || r.Question > len(answers) {
 			continue
 		}
-		v := verdictView{verdict.Headline(answers[r.Question-1].Protected()), r.Omissions(), r.Benefit()}
+		v := verdictView{report.Headline(answers[r.Question-1].Protected()), r.Omissions(), r.Benefit()}
 		if v.Headline != "" || v.Benefit != nil {
 			all = append(all, v)
 		}

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/model/analysis"
 	"consilium/model/plain"
-	"consilium/model/recoding"
 	"consilium/node/memory"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
@@ -73,7 +73,7 @@ func differencingWarning(n memory.Near, title, by string) string {
 		how = "used almost the same patients"
 	}
 	remedy := "use the same patients in both"
-	if item, isRecoded := recoding.CutExposed(n.Now.Condition); isRecoded {
+	if item, isRecoded := analysis.CutExposed(n.Now.Condition); isRecoded {
 		how = fmt.Sprintf("may have read %s differently for %d of your patients", item, n.More)
 		remedy = "keep the earlier model"
 	}

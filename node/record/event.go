@@ -3,13 +3,10 @@ package record
 import (
 	"fmt"
 	"slices"
-
-	"consilium/node/record/auditlog"
-	"consilium/node/record/recordfile"
 )
 
 // Kind says what happened.
-type Kind = recordfile.Kind
+type Kind = Kind
 
 // The kinds of event. Events of a study have its name and hash.
 const (
@@ -33,24 +30,24 @@ const (
 
 var kinds = []Kind{
 	Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Removed, Page, Torn,
-	auditlog.Adopted, auditlog.Restored, auditlog.Members,
+	Adopted, Restored, Members,
 }
 
 // Event is one line of the record. It never contains a cell of a table, an update or a key. A caller that copies an error into
 // Reason has to make sure that the error quotes none. Append shortens each text to one printable line of at most 200 characters.
-type Event recordfile.Event
+type Event Event
 
 // Sampled describes Gaussian sums over Poisson samples of the patients, from which their curve of Rényi differential privacy follows.
-type Sampled = recordfile.Sampled
+type Sampled = Sampled
 
 // encode makes an event's line, with its line break.
 func (e Event) encode(previous string) (line []byte, hash string, err error) {
 	if !slices.Contains(kinds, e.Kind) {
 		return nil, "", fmt.Errorf("the record has no event %q", e.Kind)
 	}
-	return recordfile.Event(e).Encode(previous)
+	return Event(e).Encode(previous)
 }
 
 // Line makes a text one printable line of at most 200 characters. A character that cannot be shown becomes a space, and an
 // ellipsis marks a cut.
-func Line(text string) string { return recordfile.Line(text) }
+func Line(text string) string { return Line(text) }

@@ -11,10 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/node/record/auditlog"
-	"consilium/node/record/recordfile"
 	"consilium/node/results/resultdir"
-	"consilium/node/store/restore"
+	"consilium/node/store"
 )
 
 //go:embed verify.sh
@@ -106,10 +104,10 @@ func Export(home, hospital, study string, out io.Writer) (receipt string, err er
 
 // withLatestRestore adds the event of a home's latest restore if the record lacks it, as it does until the node has started.
 func withLatestRestore(home string, events []Event) (_ []Event, wasRestored bool) {
-	at, wasRestored := restore.Latest(home)
-	isRecorded := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == auditlog.Restored && e.Time.Equal(at) })
+	at, wasRestored := store.LatestRestore(home)
+	isRecorded := slices.ContainsFunc(events, func(e Event) bool { return e.Kind == Restored && e.Time.Equal(at) })
 	if wasRestored && !isRecorded {
-		events = append(slices.Clip(events), Event{Kind: auditlog.Restored, Time: at})
+		events = append(slices.Clip(events), Event{Kind: Restored, Time: at})
 	}
 	return events, wasRestored
 }
@@ -134,7 +132,7 @@ func proof(home string, covers func(Event) bool, events []Event, first, last int
 	previous := ""
 	_, err := readFile(home, func(line []byte) error {
 		number++
-		body, hash := recordfile.Split(line)
+		body, hash := splitLine(line)
 		switch {
 		case number == first:
 			fmt.Fprintf(&b, "%d %s\n", number-1, previous)
@@ -142,7 +140,7 @@ func proof(home string, covers func(Event) bool, events []Event, first, last int
 		case number > first && number <= last && covers(events[number-1]):
 			fmt.Fprintf(&b, "%s\n", line)
 		case number > first && number <= last:
-			fmt.Fprintln(&b, recordfile.Digest(body))
+			fmt.Fprintln(&b, digestOf(body))
 		}
 		previous = hash
 		return nil

@@ -10,7 +10,6 @@ import (
 	"unicode/utf8"
 
 	"consilium/internal/test/require"
-	"consilium/node/record/recordfile"
 )
 
 // FuzzRecord: a node can start on any file, and continues the record. Lines that the node did not write are not accepted.
@@ -29,7 +28,7 @@ func FuzzRecord(f *testing.F) {
 		require.NoError(t, err)
 		events, err := Read(home)
 		for _, e := range events {
-			if !utf8.ValidString(e.Sentence()) || !reflect.DeepEqual(Event(recordfile.Event(e).Clean()), e) {
+			if !utf8.ValidString(e.Sentence()) || !reflect.DeepEqual(Event(Event(e).Clean()), e) {
 				t.Errorf("%+v cannot be shown", e)
 			}
 		}

@@ -16,7 +16,6 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/node/identity"
-	"consilium/node/record/recordfile"
 )
 
 // HeadsFile, beside the record, has the heads that Confirm keeps.
@@ -84,7 +83,7 @@ func (h Head) Check(record, witness ed25519.PublicKey) error {
 func (h Head) valid() error {
 	raw, err := hex.DecodeString(h.Hash)
 	switch {
-	case h.Lines < 1 || err != nil || len(raw) != recordfile.HashLen/2:
+	case h.Lines < 1 || err != nil || len(raw) != hashLen/2:
 		return errors.New("the head of a record lacks its line number or hash")
 	case !identity.Verify(h.Record, headDomain, h.signed(), h.Signature):
 		return errors.New("the head of a record is not signed by its hospital")
@@ -124,7 +123,7 @@ func Confirm(home string, heads ...Head) error {
 		return err
 	}
 	defer file.Close()
-	return recordfile.Locked(file, durable.Exclusive, func() error {
+	return locked(file, durable.Exclusive, func() error {
 		if err := durable.Append(file, text, durable.Flush|durable.Lines); err != nil {
 			return err
 		}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/node/record/auditlog"
 )
 
 // studyEvents collects the events of one study, for its receipt.
@@ -93,10 +92,10 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 }
 
 func (c *studyEvents) findGaps(events []Event) {
-	var lines []auditlog.Line
+	var lines []timedLine
 	for _, e := range events {
-		if e.Study == c.name && e.Hash == c.hash || auditlog.IsOfNode(string(e.Kind)) {
-			lines = append(lines, auditlog.Line{
+		if e.Study == c.name && e.Hash == c.hash || IsOfNode(string(e.Kind)) {
+			lines = append(lines, timedLine{
 				Time:     e.Time,
 				Kind:     string(e.Kind),
 				Hospital: e.Hospital,
@@ -107,8 +106,8 @@ func (c *studyEvents) findGaps(events []Event) {
 			})
 		}
 	}
-	c.restored = auditlog.FindGap(lines, c.hospital)
-	c.interrupted = auditlog.FindInterruption(lines, c.hospital)
+	c.restored = FindGap(lines, c.hospital)
+	c.interrupted = FindInterruption(lines, c.hospital)
 }
 
 // endOfPart returns when this hospital's part in the study ended, or the zero time.
@@ -135,7 +134,7 @@ func (c *studyEvents) add(e Event) {
 	if e.Kind == Round && (e.Records || sharedRecordsUntil050(e)) {
 		c.records = true
 	}
-	c.trains = c.trains || e.Kind == Round && e.What == auditlog.TrainingStep
+	c.trains = c.trains || e.Kind == Round && e.What == TrainingStep
 	c.reveals = words.Add(c.reveals, e.Reveals...)
 
 	switch {

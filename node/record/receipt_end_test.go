@@ -5,8 +5,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"consilium/node/record/auditlog"
 )
 
 func TestAHospitalsPartEndsWithItsNo(t *testing.T) {
@@ -52,10 +50,10 @@ func TestAReceiptSaysWhoSaidNoAndInWhatWay(t *testing.T) {
 
 func TestAReceiptDeniesNothingThatARestoreMayHaveLost(t *testing.T) {
 	whole := pilot()
-	restore := []Event{{Time: at(16, 0), Kind: auditlog.Restored}}
+	restore := []Event{{Time: at(16, 0), Kind: Restored}}
 	decided := pilot()
 	decided[4].Shown = "3e"
-	fetched := Event{Kind: Asked, Study: "los-pilot", Hash: "5d", Hospital: "bern", Reason: auditlog.PredatesRestore}
+	fetched := Event{Kind: Asked, Study: "los-pilot", Hash: "5d", Hospital: "bern", Reason: PredatesRestore}
 	charged := Event{Kind: Cost, Study: "los-pilot", Hash: "5d", Rho: 0.3}
 
 	for backup, c := range map[string]struct {

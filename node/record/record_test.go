@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
-	"consilium/node/record/recordfile"
 )
 
 func some[T any](v T) *T { return &v }
@@ -61,10 +60,10 @@ func TestAppendReadsBack(t *testing.T) {
 	lines, hash := r.Head()
 	require.NoError(t, r.Close())
 	events, err := Read(home)
-	if err != nil || len(events) != 2 || lines != 2 || len(hash) != recordfile.HashLen || !reflect.DeepEqual(events[0], want) {
+	if err != nil || len(events) != 2 || lines != 2 || len(hash) != hashLen || !reflect.DeepEqual(events[0], want) {
 		t.Fatalf("%+v, %v, head %d %s", events, err, lines, hash)
 	}
-	if reason := []rune(events[1].Reason); len(reason) != recordfile.MaxCharacters || !strings.HasPrefix(string(reason), "two lines éé") {
+	if reason := []rune(events[1].Reason); len(reason) != maxCharacters || !strings.HasPrefix(string(reason), "two lines éé") {
 		t.Errorf("a reason is %q", string(reason))
 	}
 	if events[1].Time.IsZero() {

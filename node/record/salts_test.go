@@ -9,13 +9,12 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/record/recordfile"
 )
 
 // The hospital reads its private values, also after a power cut has torn the file of salts. An export has none of them.
 func TestExportCommitsToPrivateValues(t *testing.T) {
 	home := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(home, recordfile.SaltsFile), []byte("\nTORN"), 0o600))
+	require.NoError(t, os.WriteFile(filepath.Join(home, saltsFile), []byte("\nTORN"), 0o600))
 	written := []Event{
 		{Kind: Answered, Answer: "yes", Shown: "hash-of-the-text"},
 		{Kind: Began, Table: "hash-of-the-table"},
@@ -48,8 +47,8 @@ func TestExportCommitsToPrivateValues(t *testing.T) {
 		}
 	}
 
-	require.NoError(t, os.Remove(filepath.Join(home, recordfile.SaltsFile)))
-	if read, err = Read(home); err != nil || len(read[1].Table) != recordfile.HashLen {
+	require.NoError(t, os.Remove(filepath.Join(home, saltsFile)))
+	if read, err = Read(home); err != nil || len(read[1].Table) != hashLen {
 		t.Errorf("without the salts the hospital reads %+v, %v", read, err)
 	}
 }
@@ -75,9 +74,9 @@ func TestExportWithholdsAnUnsaltedResult(t *testing.T) {
 		object, err := json.Marshal(e)
 		require.NoError(t, err)
 		body := object[:len(object)-1]
-		hash = recordfile.Chain(hash, recordfile.Digest(body))
+		hash = chain(hash, digestOf(body))
 		hashes = append(hashes, hash)
-		text += string(body) + recordfile.HashKey + hash + recordfile.HashEnd + "\n"
+		text += string(body) + hashKey + hash + hashEnd + "\n"
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(home, File), []byte(text), 0o600))
 
@@ -89,7 +88,7 @@ func TestExportWithholdsAnUnsaltedResult(t *testing.T) {
 	if both := string(receipt) + string(proof); strings.Contains(both, "9c9c9c") || !strings.Contains(both, unsaltedNote) {
 		t.Error(both)
 	}
-	if !strings.HasSuffix(string(proof), hashes[9]+recordfile.HashEnd+"\n") {
+	if !strings.HasSuffix(string(proof), hashes[9]+hashEnd+"\n") {
 		t.Errorf("the proof does not end with line 10:\n%s", proof)
 	}
 }

@@ -3,8 +3,6 @@ package record
 import (
 	"bytes"
 	"strings"
-
-	"consilium/node/record/recordfile"
 )
 
 // sharedRecordsUntil050 recognises the rounds in which releases up to 0.5.0, which lack Event.Records, sent secret shares of records:
@@ -23,13 +21,13 @@ func withholdUnsaltedEnds(home, study string, events []Event) (lines []int, err 
 			return nil
 		}
 		e := &events[number-1]
-		if e.Kind != Ended || e.Study != study || bytes.Contains(line, []byte(recordfile.SaltKey)) {
+		if e.Kind != Ended || e.Study != study || bytes.Contains(line, []byte(saltKey)) {
 			return nil
 		}
 
 		e.Result = ""
 		if e.Reason != "" {
-			e.Reason = recordfile.OnlyParticipantsKnow
+			e.Reason = onlyParticipantsKnow
 		}
 		lines = append(lines, number)
 		return nil

@@ -4,9 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"consilium/node/record/auditlog"
-	"consilium/node/record/recordfile"
-	"consilium/node/store/restore"
+	"consilium/node/store"
 )
 
 // Verdict is the result of Verify.
@@ -57,13 +55,13 @@ func mentionRestore(home string, head Head) string {
 func restoresUpTo(home string, line int) (times []time.Time) {
 	all, _ := readPublic(home) // the lines before any damage suffice
 	for _, e := range all[:min(line, len(all))] {
-		if e.Kind == auditlog.Restored {
+		if e.Kind == Restored {
 			times = append(times, e.Time)
 		}
 	}
 
 	// The latest restore has no line until the node starts.
-	if at, found := restore.Latest(home); found && len(all) < line {
+	if at, found := store.LatestRestore(home); found && len(all) < line {
 		times = append(times, at)
 	}
 	return times
@@ -80,8 +78,8 @@ type checker struct {
 
 func (c *checker) next(line []byte) {
 	c.Lines++
-	body, hash := recordfile.Split(line)
-	if hash == "" || hash != recordfile.Chain(c.previous, recordfile.Digest(body)) {
+	body, hash := splitLine(line)
+	if hash == "" || hash != chain(c.previous, digestOf(body)) {
 		c.setFault("line %d was changed", c.Lines)
 	}
 

@@ -11,7 +11,6 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/identity"
-	"consilium/node/record/recordfile"
 )
 
 // TestEveryChangedByteIsFound changes and removes every byte of a record, and inserts another one before it. Verify
@@ -57,7 +56,7 @@ func expect(t *testing.T, c checker, text, changed []byte) {
 		return // the change left the same text
 	}
 	want := c.Lines + 1 + bytes.Count(text[:first], []byte("\n"))
-	rest, err := recordfile.EachLine(bytes.NewReader(changed), func(line []byte) error {
+	rest, err := eachLine(bytes.NewReader(changed), func(line []byte) error {
 		c.next(line)
 		if c.FirstBad > 0 {
 			return io.EOF // one fault is enough

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/node/record/auditlog"
 )
 
 // Sentence describes the event in plain English.
@@ -34,11 +33,11 @@ func (e Event) Sentence() string {
 			return fmt.Sprintf("%s stopped without results%s.", e.Study, prefixed(": ", e.Reason))
 		}
 		return fmt.Sprintf("%s finished.", e.Study)
-	case auditlog.Adopted:
+	case Adopted:
 		return fmt.Sprintf("This hospital fetched a later model of %s from %s%s.", e.Study, e.who(), prefixed(": ", e.What))
-	case auditlog.Restored:
+	case Restored:
 		return "This hospital's folder was restored from a backup. Any entries written after that backup are lost."
-	case auditlog.Members:
+	case Members:
 		return fmt.Sprintf("The members changed%s. There are now %d.", prefixed(": ", e.What), e.Count)
 	case Missing:
 		return fmt.Sprintf("%s was not connected%s%s.", e.who(), e.in(), prefixed(": ", e.Reason))

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"consilium/internal/test/require"
-	"consilium/node/record/auditlog"
 )
 
 func at(hour, minute int) time.Time { return time.Date(2026, 5, 3, hour, minute, 0, 0, time.UTC) }
@@ -28,7 +27,7 @@ func pilot() []Event {
 		{Time: at(8, 5), Kind: Answered, Study: "los-pilot", Hash: "5d", Hospital: "aachen", Person: "P. Roth", Answer: "yes"},
 		{Time: at(9, 0), Kind: Answered, Study: "los-pilot", Hash: "5d", Hospital: "dresden", Person: "Anna Weber", Answer: "yes"},
 		{Time: at(14, 2), Kind: Began, Study: "los-pilot", Hash: "5d", Table: "7a", Rows: 1600, RowsUsed: 1338, Columns: 9,
-			Counts: &auditlog.Counts{Patients: 1600, Used: 1338}},
+			Counts: &Counts{Patients: 1600, Used: 1338}},
 		{Time: at(14, 2), Kind: Round, Study: "los-pilot", Hash: "5d", Round: some(uint64(0)), Included: four,
 			What: "row count, means and spreads", Values: 19, Sent: map[string]int64{"aachen": 700, "bern": 712}},
 		{Time: at(14, 2), Kind: Refused, Hospital: "chur", Count: 1},
@@ -148,7 +147,7 @@ func TestAReceiptCountsOnlyWhomTheStudyUsed(t *testing.T) {
 			return all[:began+2]
 		},
 		"used 1,338 rows of 700 patients, out of 1,600 rows of 800 patients": func(all []Event) []Event {
-			all[began].Counts = &auditlog.Counts{Patients: 800, Used: 700}
+			all[began].Counts = &Counts{Patients: 800, Used: 700}
 			return all
 		},
 		"program was given 1,338 of 1,600 patients": func(all []Event) []Event {
@@ -156,7 +155,7 @@ func TestAReceiptCountsOnlyWhomTheStudyUsed(t *testing.T) {
 			return all
 		},
 		"does not count the patients": func(all []Event) []Event {
-			all[began] = Event{Time: at(14, 2), Kind: Began, Study: "los-pilot", Hash: "5d", Counts: &auditlog.Counts{Program: true}}
+			all[began] = Event{Time: at(14, 2), Kind: Began, Study: "los-pilot", Hash: "5d", Counts: &Counts{Program: true}}
 			return all
 		},
 	} {
@@ -312,8 +311,8 @@ func TestAReceiptSaysWhatTotalsMayReveal(t *testing.T) {
 		workOut     = "may work out Chur's own totals"
 	)
 	training := pilot()
-	training[8].What = auditlog.TrainingStep
-	training[9].What = auditlog.TrainingStep
+	training[8].What = TrainingStep
+	training[9].What = TrainingStep
 	revealing := pilot()
 	revealing[2].Reveals = []string{"chur"}
 

@@ -7,8 +7,8 @@ import (
 
 	"consilium/model/analysis"
 	"consilium/model/holdout"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
+	"consilium/model/table"
 	"consilium/node/study"
 )
 
@@ -44,10 +44,10 @@ func networkCall(q *analysis.Question) (_ *training, simplifies bool) {
 	for _, name := range []string{"rounds", "patience", "best", "fullest", "simplify", "tolerant"} {
 		delete(t.options, name)
 	}
-	delete(t.options, nnetcall.Ordered)     // the same unless a listed level is rare
-	delete(t.options, holdout.Option.Name)  // the same on a table with few equal rows
-	if t.options["missing"] == na.Typical { // the same on a table without gaps
-		t.options["missing"] = na.Mean
+	delete(t.options, nnetcall.Ordered)              // the same unless a listed level is rare
+	delete(t.options, holdout.Option.Name)           // the same on a table with few equal rows
+	if t.options["missing"] == table.ImputeTypical { // the same on a table without gaps
+		t.options["missing"] = table.ImputeMean
 	}
 	return t, call.IsTrue("simplify")
 }

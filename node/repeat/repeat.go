@@ -17,7 +17,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/nnetcall"
 	"consilium/node/driver/attendance"
-	"consilium/node/record/outline"
+	"consilium/node/record"
 	"consilium/node/roster"
 	"consilium/node/store"
 	"consilium/node/study"
@@ -94,7 +94,7 @@ func absentees(home string, s *study.Study) map[string]bool {
 		return missed
 	}
 
-	_ = outline.EachSum(home, func(sum store.Sum) { // the guard itself refuses a damaged ledger
+	_ = record.EachSum(home, func(sum store.Sum) { // the guard itself refuses a damaged ledger
 		// Sums of metrics have a slash in their names, and hospitals abstain from them without being absent.
 		if sum.Study == s.Name && !strings.Contains(sum.At, "/") {
 			for _, m := range sum.Missing {

@@ -7,8 +7,8 @@ import (
 	"consilium/model"
 	"consilium/node"
 	"consilium/node/driver"
+	"consilium/node/health"
 	"consilium/node/study"
-	"consilium/node/trainer/outage"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -45,7 +45,7 @@ type Config struct {
 	// Reached is called when the node starts and whenever it comes to another round, in the driver's goroutine. It may be nil.
 	Reached func(Reached)
 	// Outages lets the study wait for a training program that cannot start, or has crashed. It is nil in demos and sweeps.
-	Outages *outage.Wait
+	Outages *health.OutageWait
 	// Hooks let a testnet inject faults. They are zero in production.
 	Hooks Hooks
 }

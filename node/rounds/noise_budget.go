@@ -4,7 +4,6 @@ import (
 	"cmp"
 
 	"consilium/node/budget"
-	"consilium/node/budget/charges"
 )
 
 // chargeBudget charges a training with differential privacy to the home's budget, before anything is computed. It does so once,
@@ -26,11 +25,11 @@ func (p *part) chargeBudget(restored bool) error {
 	if !restored {
 		return nil
 	}
-	if begun, err := charges.Paid(home, p.dir()); err != nil || !begun { // questions that had not begun are charged sum by sum
+	if begun, err := budget.Paid(home, p.dir()); err != nil || !begun { // questions that had not begun are charged sum by sum
 		return err
 	}
 	// A restored home has resumed its questions. Recall charges what the record lacks of their full cost.
-	return charges.InRun(p.dir(), bill.Hash, bill.Table, func(string) error { return bill.Recall(home) })
+	return budget.InRun(p.dir(), bill.Hash, bill.Table, func(string) error { return bill.Recall(home) })
 }
 
 // chargeSum charges one sum of a study with questions, unless the record has paid for that very noise.
@@ -44,7 +43,7 @@ func (p *part) chargeSum(sum budget.Sum) error {
 	if err != nil {
 		return err
 	}
-	return charges.InRun(p.dir(), bill.Hash, bill.Table, func(string) error {
+	return budget.InRun(p.dir(), bill.Hash, bill.Table, func(string) error {
 		return budget.PayFor(p.hospital.Home, budget.Cost{Study: bill.Study, Hash: bill.Hash, Table: bill.Table}, fresh)
 	})
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"consilium/node/record/outline"
+	"consilium/node/record"
 	"consilium/node/store"
 )
 
@@ -50,7 +50,7 @@ func hashName(name string) nameHash {
 }
 
 func (x *sumIndex) add(sum store.Sum) {
-	if n := len(x.series); n == 0 || !outline.Repeats(&sum, &x.series[n-1]) {
+	if n := len(x.series); n == 0 || !record.SumRepeats(&sum, &x.series[n-1]) {
 		x.series = append(x.series, sum)
 	}
 
@@ -94,7 +94,7 @@ func (x *sumIndex) has(sum store.Sum) bool {
 	return slices.ContainsFunc(x.positions(sum.At), func(i int32) bool {
 		earlier := x.series[x.sums[i].series]
 		earlier.Study = sum.Study
-		return x.sums[i].at == at && outline.Repeats(&sum, &earlier)
+		return x.sums[i].at == at && record.SumRepeats(&sum, &earlier)
 	})
 }
 

@@ -14,7 +14,6 @@ import (
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"
-	"consilium/node/budget/charges"
 	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
@@ -185,7 +184,7 @@ func describeNoise(j *job.Job) string {
 	}
 
 	// A bill would count a study that has been charged among the earlier ones.
-	if paid, _ := charges.Paid(j.Home, node.StudyDir(j.Home, j.Study.Hash())); paid { // the bill reports a damaged record
+	if paid, _ := budget.Paid(j.Home, node.StudyDir(j.Home, j.Study.Hash())); paid { // the bill reports a damaged record
 		return fmt.Sprintf("This study has epsilon = %v. Its cost so far is in this hospital's record, and counts towards the budget.",
 			j.Study.Privacy.Epsilon)
 	}

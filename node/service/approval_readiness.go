@@ -7,7 +7,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/study/proposal"
-	"consilium/node/trainer/readiness"
+	"consilium/node/trainer"
 	"consilium/node/trainer/reads"
 )
 
@@ -46,7 +46,7 @@ func (all *preflights) run(c folderChoice, earlier *preflight) *preflight {
 			p.obstacles = []string{err.Error() + "."}
 		}
 	}
-	for _, obstacle := range readiness.Check(settings.Program, p.folder) {
+	for _, obstacle := range trainer.CheckReadiness(settings.Program, p.folder) {
 		p.obstacles = append(p.obstacles, words.Capital(obstacle.Error())+".")
 	}
 

@@ -14,7 +14,6 @@ import (
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
-	"consilium/node/tables/snapshot"
 )
 
 // describeTable fills in which version of this hospital's table a study reads, and returns the line about its patients. For a study that
@@ -32,10 +31,10 @@ func (s *Shown) describeTable(ctx context.Context, j *job.Job) (patients string)
 		s.Provenance.Table = fmt.Sprintf("a snapshot that has been removed (%.12s)", began.Table)
 	case j.Table.File == "":
 	case isBound:
-		s.Provenance.Table = snapshot.Describe(j.Table)
+		s.Provenance.Table = tables.Describe(j.Table)
 	case !s.State.Closed():
-		s.Provenance.Table = snapshot.Describe(j.Table)
-		s.Provenance.Stale = snapshot.Stale(ctx, j.Home, j.Table)
+		s.Provenance.Table = tables.Describe(j.Table)
+		s.Provenance.Stale = tables.Stale(ctx, j.Home, j.Table)
 		s.Repeats = append(s.Repeats, describeRefresh(s.Provenance.Entry, j)...)
 	case s.State == proposal.Finished: // it ran without this home, or after its backup, so today's table says nothing about it
 		s.setCounts(0, 0)
@@ -85,7 +84,7 @@ func describeRefresh(e *catalogue.Entry, j *job.Job) []string {
 		}
 
 		compared[version] = true
-		if snapshot.HasChanged(j.Home, j.Table, version) {
+		if tables.HasChanged(j.Home, j.Table, version) {
 			return []string{
 				fmt.Sprintf("Your table has changed since the study %s, which used the same items.", earlier),
 				"If no other hospital's table has changed, the two results reveal the totals of your new or changed patients.",
@@ -111,15 +110,15 @@ func sharesSums(a, b *study.Study) bool {
 // describeNewerTable returns sentences on what has happened to this hospital's table since a study began.
 func describeNewerTable(ctx context.Context, home string, e *catalogue.Entry) (sentences []string) {
 	version := e.History().Last(record.Began).Table
-	now, found := snapshot.Current(home)
+	now, found := tables.Latest(home)
 	if !found || version == "" {
 		return nil
 	}
 
-	if snapshot.HasChanged(home, now, version) {
-		sentences = append(sentences, "This hospital's table has changed since. It is now "+snapshot.Describe(now)+".")
+	if tables.HasChanged(home, now, version) {
+		sentences = append(sentences, "This hospital's table has changed since. It is now "+tables.Describe(now)+".")
 	}
-	if stale := snapshot.Stale(ctx, home, now); stale != "" {
+	if stale := tables.Stale(ctx, home, now); stale != "" {
 		sentences = append(sentences, stale)
 	}
 	return sentences

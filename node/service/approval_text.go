@@ -18,7 +18,6 @@ import (
 	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/node/study/catalogue"
-	"consilium/node/study/newstudy"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
@@ -152,7 +151,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		{"Definitions", describeDefinitions(j)},
 	}
 	closing := []Line{
-		{"Stronger", newstudy.SuggestColluders(e.Study.Spec, e.Roster.Thresholds())},
+		{"Stronger", study.SuggestColluders(e.Study.Spec, e.Roster.Thresholds())},
 		{"Noise", describeNoise(j)},
 		{"Answers", answersText(shown.Decisions)},
 	}

@@ -7,7 +7,6 @@ import (
 
 	"consilium/node/job"
 	"consilium/node/record"
-	"consilium/node/record/auditlog"
 	"consilium/node/study/catalogue"
 )
 
@@ -17,11 +16,11 @@ import (
 // tableVersion identifies a snapshot. The zero value stands for a study that reads none.
 type tableVersion struct {
 	Hash string `json:"hash"`
-	auditlog.Size
+	record.Size
 }
 
 func versionOf(j *job.Job) tableVersion {
-	return tableVersion{j.Table.Hash, auditlog.Size{Rows: j.Rows, Patients: j.Counts.Patients}}
+	return tableVersion{j.Table.Hash, record.Size{Rows: j.Rows, Patients: j.Counts.Patients}}
 }
 
 // approval returns what the record keeps of an approval of this version, beside the statement.
@@ -30,7 +29,7 @@ func (v tableVersion) approval(note string) record.Event {
 	if v.Hash != "" {
 		e.Table = v.Hash
 		e.Rows = v.Rows
-		e.Counts = &auditlog.Counts{Patients: v.Patients}
+		e.Counts = &record.Counts{Patients: v.Patients}
 	}
 	return e
 }
@@ -66,7 +65,7 @@ func describeReplaced(e *catalogue.Entry, hash string) string {
 			return ""
 		}
 		return fmt.Sprintf("The table changed after the approver had seen it. The approved table had %s (%.12s).",
-			auditlog.Size{Rows: approval.Rows, Patients: approval.Counts.Patients}, approval.Table)
+			record.Size{Rows: approval.Rows, Patients: approval.Counts.Patients}, approval.Table)
 	}
 	return ""
 }

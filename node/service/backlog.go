@@ -7,7 +7,6 @@ import (
 	"consilium/node"
 	"consilium/node/record"
 	"consilium/node/roster"
-	"consilium/node/service/lifecycle"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -92,7 +91,7 @@ func (b *backlog) unlessBlocked(sign func() error) error {
 	}
 
 	err := sign()
-	if !lifecycle.IsShortage(b.hospital.Home, err) {
+	if !isShortage(b.hospital.Home, err) {
 		return err
 	}
 	b.blocked = err

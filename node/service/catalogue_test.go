@@ -16,7 +16,7 @@ import (
 	"consilium/node/job"
 	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
-	"consilium/node/tables/snapshot"
+	"consilium/node/tables"
 )
 
 // inLaterWeeks runs a test in virtual time, on three hospitals that have tables and write real results.
@@ -115,7 +115,7 @@ func TestALostResultHoldsUpNoNamesake(t *testing.T) {
 func TestOnlyTheHospitalThatRefreshedIsWarned(t *testing.T) {
 	inLaterWeeks(t, func(t *testing.T, f *federation) {
 		first := f.conduct(requestOf("table1(sex)", ""))
-		used, _ := snapshot.Current(f.Homes[1])
+		used, _ := tables.Latest(f.Homes[1])
 		f.addTable(1, 200)
 		require.NoError(t, used.Remove(f.Homes[1], "Office"))
 		if shown := f.read(1, first); !strings.Contains(shown.Text, "150 of 150 patients") || !strings.Contains(shown.Text, used.Hash[:12]) {

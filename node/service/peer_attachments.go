@@ -12,7 +12,6 @@ import (
 	"strconv"
 	"time"
 
-	"consilium/node/service/lifecycle"
 	"consilium/node/study"
 	"consilium/node/study/blob"
 	"consilium/node/study/documents"
@@ -68,7 +67,7 @@ const minDownloadPause = 100 * time.Millisecond
 // for twice as long each time. The pause starts short, because the first attempts fail if the others have not heard of this
 // hospital's approval yet.
 func (s *Service) download(ctx context.Context, p *proposal.Study, attempt func() (complete bool)) {
-	pause := min(max(2*s.pauses[p.ID], minDownloadPause), lifecycle.RetryAfter)
+	pause := min(max(2*s.pauses[p.ID], minDownloadPause), retryAfter)
 	s.fetching[p.ID] = true
 	s.pauses[p.ID] = pause
 

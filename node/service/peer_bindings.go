@@ -7,7 +7,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/node/job"
-	"consilium/node/store/restore"
+	"consilium/node/store"
 	"consilium/node/streams"
 	"consilium/node/tables"
 	"consilium/node/tables/binding"
@@ -37,7 +37,7 @@ func (s *Service) bindSnapshot(ctx context.Context, r *runningStudy, j *job.Job,
 		if err != nil {
 			return err
 		}
-		if err := depositor.Deposit(ctx, mark.State != restore.Intact); err != nil {
+		if err := depositor.Deposit(ctx, mark.State != store.Intact); err != nil {
 			return err
 		}
 		if err := j.Begin(); err != nil {

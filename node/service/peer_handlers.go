@@ -7,7 +7,6 @@ import (
 	libp2p "github.com/libp2p/go-libp2p/core/protocol"
 
 	"consilium/node/results/stopped"
-	"consilium/node/service/attachments"
 	"consilium/node/streams"
 	"consilium/node/tables/binding"
 	"consilium/protocol"
@@ -30,14 +29,14 @@ func (s *Service) open(ctx context.Context) (close func(), err error) {
 	handle(noticesProtocol, members, s.peers.serveExchange)
 	handle(pushProtocol, members, s.peers.servePush)
 	handle(historyProtocol, members, s.serveHistory)
-	handle(attachments.DocumentProtocol, members, s.attachments.ServeDocument)
+	handle(documentProtocol, members, s.attachments.ServeDocument)
 	handle(setsProtocol, members, s.serveSets)
 	handle(headOffer, members, s.serveHead, headProtocol)
 	handle(resultProtocol, s.participants(ctx, s.getsResult), s.serveResult)
 	handle(saltProtocol, s.participants(ctx, s.getsResult), s.serveSalt)
 	handle(stopped.ClaimProtocol, s.participants(ctx, s.stopped.tookPart), s.stopped.handler((*stopped.Training).ServeClaim))
 	handle(stopped.StateProtocol, s.participants(ctx, s.getsResult), s.stopped.handler((*stopped.Training).ServeState))
-	handle(attachments.BlobProtocol, s.participants(ctx, s.hasApproved), s.attachments.ServeBlob)
+	handle(blobProtocol, s.participants(ctx, s.hasApproved), s.attachments.ServeBlob)
 	handle(binding.Protocol, s.participants(ctx, s.knowsStudy), s.serveBinding)
 
 	unwatch := h.OnConnect(func(party protocol.Party) {

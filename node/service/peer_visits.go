@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
-	"consilium/node/study/newstudy"
+	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
@@ -94,7 +94,7 @@ func (s *Service) visitsOf(study *proposal.Study) (seen, overdue protocol.Set) {
 func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
 	absent := study.Approved().Minus(s.peers.reachable())
 	t := study.Spec.RoundThresholds(s.hospital.Roster.Thresholds())
-	if !newstudy.CanStartInTurns(study.Spec, t) {
+	if !study.CanStartInTurns(study.Spec, t) {
 		return absent.Parties()
 	}
 

@@ -8,7 +8,6 @@ import (
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
-	"consilium/node/tables/snapshot"
 	"consilium/node/trainer"
 	"consilium/node/trainer/packcheck"
 )
@@ -32,7 +31,7 @@ func (s *Service) checkPack(ctx context.Context, p *proposal.Proposal, j *job.Jo
 		patients.AddTable(j.Patients)
 	}
 	if !tables.None(j.Home) {
-		m, err := snapshot.Mapping(ctx, j.Home)
+		m, err := tables.CurrentMapping(ctx, j.Home)
 		if err == nil {
 			err = patients.AddExport(ctx, m)
 		}

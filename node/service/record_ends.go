@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"consilium/node/record"
-	"consilium/node/store/restore"
+	"consilium/node/store"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
@@ -97,7 +97,7 @@ func (f *facts) addDropped(epochs []*epoch, hasAllCopies bool) error {
 }
 
 func mayHaveLostNotices(home string) bool {
-	_, wasRestored := restore.Latest(home) // a backup leaves out a torn last line, and so hides that damage
+	_, wasRestored := store.LatestRestore(home) // a backup leaves out a torn last line, and so hides that damage
 	return wasRestored || noticelog.WasDamaged(home)
 }
 

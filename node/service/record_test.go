@@ -14,9 +14,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/record"
-	"consilium/node/record/auditlog"
 	"consilium/node/store"
-	"consilium/node/store/evidence"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
 )
@@ -103,8 +101,8 @@ func TestMisbehaviourIsShownAndCannotFillTheRecord(t *testing.T) {
 		require.NoError(t, err)
 
 		for round := range uint64(5) {
-			proof := evidence.File{Study: evidence.StudyKey(shown.Spec.Hash()), Round: round, Hospital: "h2"}
-			require.NoError(t, os.CopyFS(filepath.Join(f.Homes[0], evidence.Dir), fstest.MapFS{proof.Name(): {}}))
+			proof := store.EvidenceFile{Study: store.StudyKey(shown.Spec.Hash()), Round: round, Hospital: "h2"}
+			require.NoError(t, os.CopyFS(filepath.Join(f.Homes[0], store.EvidenceDir), fstest.MapFS{proof.Name(): {}}))
 			f.Hospital(0).Refused(2, "a test")
 			time.Sleep(2 * idleInterval)
 		}
@@ -164,7 +162,7 @@ func TestARestoreExplainsLostLinesButDoesNotExcuseThem(t *testing.T) {
 			f.services[2].Note(record.Event{Kind: record.Page})
 		}
 		expectMention("once the record has grown again", true)
-		if got := f.lines(2, auditlog.Restored, ""); got != 1 {
+		if got := f.lines(2, record.Restored, ""); got != 1 {
 			t.Errorf("the record has %d lines on the restore, want 1", got)
 		}
 	})

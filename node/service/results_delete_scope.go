@@ -11,7 +11,6 @@ import (
 	"consilium/node/job"
 	"consilium/node/results"
 	"consilium/node/results/resultdir"
-	"consilium/node/service/attachments"
 	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
 	"consilium/node/trainer"
@@ -41,7 +40,7 @@ func (s *Service) deletionOf(p *proposal.Study) deletion {
 		}
 	}
 
-	for _, path := range attachments.Unshared(d.home, p, kept) {
+	for _, path := range unsharedAttachments(d.home, p, kept) {
 		d.unshared = append(d.unshared, d.relative(path))
 	}
 	return d

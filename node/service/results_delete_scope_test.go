@@ -16,7 +16,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/nodetest"
 	"consilium/node/record"
-	"consilium/node/service/lifecycle"
 	"consilium/node/store/studyfiles"
 )
 
@@ -150,7 +149,7 @@ func TestResultsReturnAfterADeletionThatWasNotMarked(t *testing.T) {
 		}
 		makeRoom()
 
-		time.Sleep(2 * lifecycle.RetryAfter)
+		time.Sleep(2 * retryAfter)
 		if !exists(filepath.Join(folder, AboutFile)) {
 			t.Error("the results have not been fetched again")
 		}

@@ -15,10 +15,8 @@ import (
 	"consilium/model/curve"
 	"consilium/node"
 	"consilium/node/record"
-	"consilium/node/record/auditlog"
 	"consilium/node/results/stopped"
 	"consilium/node/results/training"
-	"consilium/node/service/lifecycle"
 	"consilium/node/streams"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
@@ -47,7 +45,7 @@ type studyOwner interface {
 	epochs() []*epoch
 	entryOf(*proposal.Study) *catalogue.Entry
 	list(*catalogue.Entry) Listed
-	lifeOf(*proposal.Study) *lifecycle.Life
+	lifeOf(*proposal.Study) *studyLife
 	download(ctx context.Context, p *proposal.Study, attempt func() (complete bool))
 }
 
@@ -142,7 +140,7 @@ func (x *stoppedTrainings) keepReplaced(ctx context.Context, p *proposal.Study, 
 	if folder != "" {
 		what += fmt.Sprintf(", in place of round %d, which is kept in the folder %s", replaced, folder)
 	}
-	event := record.Event{Kind: auditlog.Adopted, Study: p.Name, Hash: p.ID.String(), Hospital: from, What: what}
+	event := record.Event{Kind: record.Adopted, Study: p.Name, Hash: p.ID.String(), Hospital: from, What: what}
 	if err := x.owner.call(ctx, func() error { return x.facts.add(event) }); err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ import (
 	"consilium/model/curve"
 	"consilium/node/job"
 	"consilium/node/nodetest"
-	"consilium/node/record/auditlog"
+	"consilium/node/record"
 	"consilium/node/results/modelfile"
 	"consilium/node/results/resultdir"
 	"consilium/node/results/stopped"
@@ -316,7 +316,7 @@ func (e *ending) replaceState(i int, state string) {
 // adoptions returns the sentences of a hospital's record about models that it has fetched.
 func (e *ending) adoptions(i int) (sentences []string) {
 	for _, event := range readIntactEvents(e.Homes[i]) {
-		if event.Kind == auditlog.Adopted {
+		if event.Kind == record.Adopted {
 			sentences = append(sentences, event.Sentence())
 		}
 	}

@@ -4,15 +4,14 @@ import (
 	"context"
 	"slices"
 
-	"consilium/node/service/lifecycle"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
 )
 
 // lifeOf returns the life of a study of any epoch. It runs in the main loop.
-func (s *Service) lifeOf(p *proposal.Study) *lifecycle.Life {
+func (s *Service) lifeOf(p *proposal.Study) *studyLife {
 	if s.lives[p.ID] == nil {
-		s.lives[p.ID] = lifecycle.New(s.hospital.Home, p.Hash, s.calls)
+		s.lives[p.ID] = newLife(s.hospital.Home, p.Hash, s.calls)
 	}
 	return s.lives[p.ID]
 }
@@ -31,15 +30,15 @@ func (s *Service) endStudies(ctx context.Context) {
 				continue
 			}
 			if life := s.lifeOf(p); noticelog.IsOver(p, e.self) || life.IsDeleted() {
-				life.End(ctx, &s.tasks, func() lifecycle.Results { return s.resultsAtEnd(e, p) })
+				life.End(ctx, &s.tasks, func() lifeResults { return s.resultsAtEnd(e, p) })
 			}
 		}
 	}
 }
 
 // resultsAtEnd reads from the books what the clean-up of a study needs to know, since that runs outside the main loop.
-func (s *Service) resultsAtEnd(e *epoch, p *proposal.Study) lifecycle.Results {
-	r := lifecycle.Results{Downloading: s.fetching[p.ID], Failed: func(err error) {
+func (s *Service) resultsAtEnd(e *epoch, p *proposal.Study) lifeResults {
+	r := lifeResults{Downloading: s.fetching[p.ID], Failed: func(err error) {
 		s.hospital.Logger.Error("clean up after a study; the node keeps trying", "study", p.Name, "error", err)
 	}}
 

@@ -10,15 +10,14 @@ import (
 	"consilium/node"
 	"consilium/node/budget"
 	"consilium/node/driver"
+	"consilium/node/health"
 	"consilium/node/mpc"
 	"consilium/node/policy"
 	"consilium/node/repeat"
 	"consilium/node/roster"
 	"consilium/node/rounds"
-	"consilium/node/service/lifecycle"
 	"consilium/node/study/proposal"
 	"consilium/node/tables/binding"
-	"consilium/node/trainer/outage"
 	"consilium/protocol"
 )
 
@@ -42,7 +41,7 @@ type failureHandler struct {
 // once. One that the operator can repair, such as a missing file, is retried for as long as the study blocks no other. A
 // shortage, such as a full disk, is retried until it ends. The other hospitals learn only the kind of error, because its text may depend
 // on this hospital's patients.
-func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
+func (h failureHandler) handle(study *proposal.Study, f localFailure) {
 	err := f.Err
 	var limit *policy.LimitError
 	var bug *panics.Error
@@ -81,12 +80,12 @@ func (h failureHandler) handle(study *proposal.Study, f lifecycle.Failure) {
 // allowedAttempts returns maxAttempts, or as many as fit into the wait for a program that cannot start.
 func allowedAttempts(err error) int {
 	if isOutage(err) {
-		return int(outage.MaxBlockingWait / lifecycle.RetryAfter)
+		return int(health.MaxBlockingOutage / retryAfter)
 	}
 	return maxAttempts
 }
 
-func isOutage(err error) bool { return errors.As(err, new(*outage.Error)) }
+func isOutage(err error) bool { return errors.As(err, new(*health.OutageError)) }
 
 // hasSignedSuccessor reports whether this hospital has consented to the next roster, and so may no longer compute under this one.
 func (h failureHandler) hasSignedSuccessor() bool {

@@ -19,7 +19,6 @@ import (
 	"consilium/node/job"
 	"consilium/node/mpc"
 	"consilium/node/rounds"
-	"consilium/node/service/lifecycle"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -128,7 +127,7 @@ func TestResultsThatCannotBeWrittenHoldUpNoStudy(t *testing.T) {
 		}
 
 		repaired.Store(true)
-		time.Sleep(lifecycle.RetryAfter)
+		time.Sleep(retryAfter)
 		f.sameResults("first", 0)
 	})
 }
@@ -150,7 +149,7 @@ func TestAStudyThatKeepsFailingGivesWay(t *testing.T) {
 				return ctx
 			}
 		})
-		retry := func() { time.Sleep(lifecycle.RetryAfter) }
+		retry := func() { time.Sleep(retryAfter) }
 
 		f.approved("stuck", "smallest_set = 3\n")
 		await.Until(t, "it is retried while it holds up nothing", func() bool { retry(); return failures.Load() > maxAttempts })
@@ -196,9 +195,9 @@ func checkThatAStudyOutlasts(t *testing.T, failure error) {
 		})
 
 		f.answerAll(f.propose(0, "name = 'first'\ntask = 'synthetic'\nrounds = 1\ntick = '1s'\n"), 1, 2)
-		await.Until(t, "that failure begins", func() bool { time.Sleep(lifecycle.RetryAfter); return failures.Load() > maxAttempts })
+		await.Until(t, "that failure begins", func() bool { time.Sleep(retryAfter); return failures.Load() > maxAttempts })
 		f.approved("next", "")
-		time.Sleep(maxAttempts * lifecycle.RetryAfter)
+		time.Sleep(maxAttempts * retryAfter)
 		f.wait(0, "first", proposal.Finished)
 	})
 }

@@ -3,7 +3,7 @@ package service
 import (
 	"strings"
 
-	"consilium/node/study/newstudy"
+	"consilium/node/study"
 	"consilium/node/study/proposal"
 )
 
@@ -34,7 +34,7 @@ func (s *Service) whyOutdated(p *proposal.Study) string {
 	if !isKnown {
 		unsettled, err := p.Proposal.Parse(p.ID)
 		read := func(name string) ([]byte, error) { return p.Proposal.Files[name], nil }
-		lacks = err == nil && newstudy.LacksDefaults(unsettled, s.hospital.Roster.Thresholds(), read)
+		lacks = err == nil && study.LacksDefaults(unsettled, s.hospital.Roster.Thresholds(), read)
 		s.lacksDefaults[p.ID] = lacks
 	}
 	if lacks {

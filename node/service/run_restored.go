@@ -2,15 +2,15 @@ package service
 
 import (
 	"consilium/node"
-	"consilium/node/store/restore"
+	"consilium/node/store"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
 
 // This file spares a restored home the waits that the notices show to be needless.
 
-func restoreMark(h *node.Hospital, study *proposal.Study) (*restore.Mark, error) {
-	return restore.Read(h.Home, h.StudyDir(study.Hash))
+func restoreMark(h *node.Hospital, study *proposal.Study) (*store.RestoreMark, error) {
+	return store.ReadRestoreMark(h.Home, h.StudyDir(study.Hash))
 }
 
 // exemptIfNew exempts a study that is about to be approved here from the recall, if it was proposed after the restore.

@@ -10,7 +10,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/job"
-	"consilium/node/results/modeluse"
+	"consilium/node/results"
 	"consilium/node/trainer"
 	"consilium/node/trainer/lastrun"
 	"consilium/node/trainer/trainertest"
@@ -56,7 +56,7 @@ func TestAScriptRunsToItsEndWhereAHospitalBeganAndNeverWithdrew(t *testing.T) {
 		return readResult(t, filepath.Join(dirs[i], lastrun.FilesFolder), "model.bin")
 	}
 	want := savedAt(0)
-	if text := modeluse.ScriptFiles(f.Homes[0], filepath.Join(f.Homes[0], "results", "images")); !strings.Contains(text, dirs[0]) {
+	if text := results.ScriptFiles(f.Homes[0], filepath.Join(f.Homes[0], "results", "images")); !strings.Contains(text, dirs[0]) {
 		t.Errorf("the results say %q, want the paths in %s", text, dirs[0])
 	}
 

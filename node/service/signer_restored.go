@@ -6,10 +6,9 @@ import (
 	"time"
 
 	"consilium/node/record"
-	"consilium/node/store/restore"
+	"consilium/node/store"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
-	"consilium/node/study/withdrawal"
 	"consilium/protocol"
 )
 
@@ -56,7 +55,7 @@ func (s *signer) owesNo(study *proposal.Study) bool {
 // hasMissedNo reports whether a person here has said no to a study of an earlier epoch, which closed before that could be signed.
 func (s *signer) hasMissedNo(e *catalogue.Entry) bool {
 	no, isRejected := s.facts.rejection(e.Study)
-	isWithdrawn := slices.ContainsFunc(s.withdrawals, func(w withdrawal.Withdrawal) bool { return w.Concerns(e.Study) })
+	isWithdrawn := slices.ContainsFunc(s.withdrawals, func(w catalogue.Withdrawal) bool { return w.Concerns(e.Study) })
 	return (isRejected && !no.Follows || isWithdrawn) && !isFinal(e.Study.Said(e.Self))
 }
 
@@ -81,12 +80,12 @@ func (s *signer) awaitsCopies(study *proposal.Study) bool {
 // mayHaveForgotten reports whether a restore may have erased a statement of this hospital about a study.
 func (s *signer) mayHaveForgotten(study *proposal.Study) bool {
 	if study.Said(s.hospital.Self) == nil { // only an approval gives the study a mark
-		restored, wasRestored := restore.Latest(s.hospital.Home)
+		restored, wasRestored := store.LatestRestore(s.hospital.Home)
 		return wasRestored && !study.Proposal.Time.Truncate(time.Second).After(restored)
 	}
 
 	mark, err := restoreMark(s.hospital, study)
-	return err != nil || mark.State != restore.Intact
+	return err != nil || mark.State != store.Intact
 }
 
 // unfitPartners implements [proposal.Sight.Apart]. After its recorded no, this hospital computes a study with nobody, so the book passes

@@ -15,7 +15,6 @@ import (
 	"consilium/node/study"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
-	"consilium/node/trainer/outage"
 	"consilium/protocol"
 )
 
@@ -64,7 +63,7 @@ func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 // describeRetry says when this hospital's program is started again, or returns "" unless the study waits for that.
 func (s *Service) describeRetry(study *proposal.Study) string {
 	failure := s.lifeOf(study).Failure()
-	held, isHeld := errors.AsType[*outage.Error](s.outageOf(study))
+	held, isHeld := errors.AsType[*health.OutageError](s.outageOf(study))
 	if !isHeld && !isOutage(failure.Err) {
 		return ""
 	}
@@ -207,7 +206,7 @@ func (s *Service) describeBlockage() string {
 		text := fmt.Sprintf("The study starts when %s has finished, which is paused. ", other.Name)
 		if len(paused.Failing) > 0 && other.Spec.Kind() == study.Program {
 			text += fmt.Sprintf("A hospital whose program keeps failing gives up %s once another study has waited there for %.0f minutes. ",
-				other.Name, outage.MaxBlockingWait.Minutes())
+				other.Name, health.MaxBlockingOutage.Minutes())
 		}
 		return text + s.describeStop(other)
 	}

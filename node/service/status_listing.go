@@ -12,7 +12,6 @@ import (
 	"consilium/node/driver/attendance"
 	"consilium/node/health"
 	"consilium/node/health/condition"
-	"consilium/node/service/lifecycle"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -220,7 +219,7 @@ func (s *Service) listDecisions(e *catalogue.Entry, l *Listed) {
 }
 
 // listProgress adds what only a running node knows.
-func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, failure lifecycle.Failure, l *Listed) {
+func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, failure localFailure, l *Listed) {
 	study := e.Study
 	if r := s.running; r != nil && r.study.ID == study.ID && r.life.Progress() != nil {
 		at := r.life.Progress()
@@ -260,10 +259,10 @@ func answerOf(said *proposal.Statement) *string {
 }
 
 // failureOf returns the local failure that keeps this hospital from a study that it approved, or from its results, if there is one.
-func (s *Service) failureOf(study *proposal.Study, l Listed, c condition.Condition) lifecycle.Failure {
+func (s *Service) failureOf(study *proposal.Study, l Listed, c condition.Condition) localFailure {
 	life := s.lifeOf(study)
 	if l.State == proposal.Over || l.Mine == "no" || l.Results != "" || life.IsDeleted() {
-		return lifecycle.Failure{}
+		return localFailure{}
 	}
 
 	failure := life.Failure()

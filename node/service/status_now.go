@@ -6,13 +6,12 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/health/condition"
-	"consilium/node/service/lifecycle"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 )
 
 // describeNow returns Listed.Now for a listing whose other fields are complete.
-func (s *Service) describeNow(e *catalogue.Entry, l Listed, c condition.Condition, failure lifecycle.Failure) string {
+func (s *Service) describeNow(e *catalogue.Entry, l Listed, c condition.Condition, failure localFailure) string {
 	study := e.Study
 	if d := s.draftOf(study.ID); d != nil {
 		if d.Refused != nil {
@@ -46,7 +45,7 @@ func addSentence(text, sentence string) string {
 }
 
 // describeState words the state of a proposed study.
-func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Condition, failure lifecycle.Failure) string {
+func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Condition, failure localFailure) string {
 	self := words.Name(s.hospital.Name(s.hospital.Self))
 	if failure.Err != nil {
 		if failure.Unwritten {

@@ -7,9 +7,8 @@ import (
 	"consilium/node"
 	"consilium/node/health"
 	"consilium/node/health/condition"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/roster"
-	"consilium/node/service/lifecycle"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
@@ -94,7 +93,7 @@ func (s *Service) publishOverview() {
 }
 
 // warnOfFiles adds a warning if a study's results could not be written, or its clean-up has failed.
-func (o *overview) warnOfFiles(study string, life *lifecycle.Life) {
+func (o *overview) warnOfFiles(study string, life *studyLife) {
 	if f := life.Failure(); f.Unwritten && !life.IsDeleted() {
 		o.warnings = append(o.warnings, fmt.Sprintf("the results of study %s could not be written, and the node keeps trying: %v", study, f.Err))
 	}
@@ -143,7 +142,7 @@ func (o *overview) apply(status *node.Status, studying bool) {
 }
 
 // keyProgress returns how far the making of a Paillier key is. Package joining writes the report, and logs a damaged one.
-func (s *Service) keyProgress() keyrequest.Progress {
-	progress, _ := keyrequest.ReadProgress(s.hospital.Home, s.rosterHash)
+func (s *Service) keyProgress() invitation.KeyProgress {
+	progress, _ := invitation.ReadKeyProgress(s.hospital.Home, s.rosterHash)
 	return progress
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // restoredFile, in the home, says since when the home is one that was restored from a backup. It may have signed more than it
-// remembers, so before it enters a round it asks the others for its own messages (package node/store/restore).
+// remembers, so before it enters a round it asks the others for its own messages (package node/store).
 const restoredFile = "restored"
 
 // MarkRestored marks a home as restored.

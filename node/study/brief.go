@@ -6,8 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/model/reading"
-
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/model/analysis"
@@ -364,9 +362,9 @@ func definition(v *table.Variable) string {
 		name += ": " + strings.Join(v.Levels, ", ")
 	case v.Date:
 		name += ": a date"
-	case v.Range == reading.NoRange && v.Unit != "":
+	case v.Range == table.NoRange && v.Unit != "":
 		name += " in " + v.Unit
-	case v.Range == reading.NoRange:
+	case v.Range == table.NoRange:
 		name += ": a number"
 	case v.Unit != "":
 		name += fmt.Sprintf(" in %s, %v to %v", v.Unit, v.Range[0], v.Range[1])

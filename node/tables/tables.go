@@ -16,7 +16,6 @@ import (
 	"consilium/internal/base/account"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/model/reading"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/tables/mappings"
@@ -40,7 +39,7 @@ type Table struct {
 	home string
 
 	// These describe the study for which the table was found, if it has begun.
-	rules        reading.Rules
+	rules        table.Rules
 	begunEarlier bool // it has no readerFile
 }
 
@@ -283,14 +282,14 @@ func openSnapshot(home, hash string) (Table, error) {
 // tableFile, in the folder of a study, has the hash of the table that it began with.
 const tableFile = "table"
 
-// readerFile, beside it, has the number of the study's [reading.Rules]. Releases up to 0.2.0 wrote none.
+// readerFile, beside it, has the number of the study's [table.Rules]. Releases up to 0.2.0 wrote none.
 const readerFile = "table-reader"
 
 // readRules returns the rules in a readerFile, or the first ones if there is none.
-func readRules(file string) (rules reading.Rules, found bool) {
+func readRules(file string) (rules table.Rules, found bool) {
 	text, err := os.ReadFile(file)
 	number, _ := strconv.Atoi(string(text))
-	return max(reading.Rules(number), reading.FirstRules), err == nil
+	return max(table.Rules(number), table.FirstRules), err == nil
 }
 
 // For returns the snapshot that a study began with, given the study's folder. A study that has not begun gets a snapshot of file, or
@@ -372,9 +371,9 @@ func (t Table) Begin(study string) error {
 
 	// Only a new study gets readerFile. One that an earlier release began has to stay recognisable by its absence.
 	if _, err := os.Stat(filepath.Join(study, tableFile)); errors.Is(err, fs.ErrNotExist) {
-		rules := reading.CurrentRules
+		rules := table.CurrentRules
 		if t.roundsPatients() {
-			rules = reading.Corrections
+			rules = table.Corrections
 		}
 		if err := durable.WriteFile(filepath.Join(study, readerFile), fmt.Append(nil, int(rules)), 0o600); err != nil {
 			return err

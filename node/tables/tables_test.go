@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/reading"
+	"consilium/model/table"
 )
 
 func TestAStudyKeepsTheReaderThatBeganIt(t *testing.T) {
@@ -26,7 +26,7 @@ func TestAStudyKeepsTheReaderThatBeganIt(t *testing.T) {
 		m, err := begun.Mapping()
 		require.NoError(t, err)
 
-		if got := [2]bool{m.Options.Rules.Lack(reading.Closeness), m.Options.Rules.Lack(reading.Corrections)}; got != want {
+		if got := [2]bool{m.Options.Rules.Lack(table.ByCloseness), m.Options.Rules.Lack(table.Corrections)}; got != want {
 			t.Errorf("reader %s lacks the second and the third rules: %v, want %v", reader, got, want)
 		}
 	}

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-
-	"consilium/node/trainer/programcheck"
 )
 
 // Audit runs a program on altered copies of the hospitals' tables, and adds what it finds to the bundle's Faults. A check that gives
@@ -36,10 +34,10 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	}
 
 	// If consilium.fit is known to take its examples from the table, they can be the same only if the tables are.
-	followsTable := b.Fit() && !slices.ContainsFunc(faults, programcheck.IsInconclusive)
+	followsTable := b.Fit() && !slices.ContainsFunc(faults, IsInconclusive)
 	if len(hospitals) > 1 && (!followsTable || bytes.Equal(hospitals[0].Rows, hospitals[1].Rows)) && trainAlike(ctx, b, s, hospitals) {
 		faults = slices.DeleteFunc(faults, isUnchecked)
-		faults = slices.Insert(faults, 0, programcheck.SameExamples)
+		faults = slices.Insert(faults, 0, SameExamples)
 	}
 
 	// The values alone are weaker evidence than the trials, since a table may have come standardised.
@@ -71,13 +69,13 @@ func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config)
 	// The trials on a table have said more about a loss's weights, if they have noticed them.
 	faults := slices.Concat(found...)
 	unlike := findUnlikeFitted(objects)
-	if slices.ContainsFunc(faults, programcheck.MixesPatients) {
-		unlike = slices.DeleteFunc(unlike, programcheck.MixesPatients)
+	if slices.ContainsFunc(faults, MixesPatients) {
+		unlike = slices.DeleteFunc(unlike, MixesPatients)
 	}
 	faults = append(faults, unlike...)
 
 	// A fault that is certain makes it pointless to say that another hospital's rows were not checked.
-	if slices.ContainsFunc(faults, programcheck.MixesPatients) {
+	if slices.ContainsFunc(faults, MixesPatients) {
 		faults = slices.DeleteFunc(faults, isUnchecked)
 	}
 
@@ -104,7 +102,7 @@ func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []string 
 
 	model, err := describe(ctx, trial, b, s)
 	if err != nil {
-		return []string{programcheck.Unchecked + "the metrics describe the joint model, because the client failed or took too long in a trial."}
+		return []string{Unchecked + "the metrics describe the joint model, because the client failed or took too long in a trial."}
 	}
 	faults, _ := model.printableFaults()
 	return faults

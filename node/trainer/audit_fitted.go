@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/node/trainer/programcheck"
 )
 
 // A script that fits an encoder, a scaler or class weights to its hospital's data prepares each hospital's examples differently. No
@@ -41,7 +40,7 @@ func (f fitted) fault() string {
 	switch f.Kind {
 	case "loss":
 		return fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, %s. Write them "+
-			"as fixed numbers, in place of counting each hospital's own examples.%s", class, differsFromPooled, programcheck.CodeMixesPatients)
+			"as fixed numbers, in place of counting each hospital's own examples.%s", class, differsFromPooled, CodeMixesPatients)
 	case "classes":
 		return fmt.Sprintf("The classes of the %s have other numbers at some hospitals (class_to_idx), %s. Number them from a fixed "+
 			"list, also where a hospital lacks one.", class, differsFromPooled)

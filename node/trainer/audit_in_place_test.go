@@ -5,8 +5,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"consilium/node/trainer/programcheck"
 )
 
 // centre subtracts the training examples' mean marker.
@@ -57,7 +55,7 @@ func TestAnOwnSplitIsToldFromAnOwnScaler(t *testing.T) {
 					}
 					return examples{len(learn), learn, test}, err
 				})
-				if programcheck.MixesPatients(fault) != centres {
+				if MixesPatients(fault) != centres {
 					t.Errorf("%s, %d test patients, centred %v: got %q", name, tested, centres, fault)
 				}
 			}

@@ -12,7 +12,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/table"
-	"consilium/node/trainer/outage"
+	"consilium/node/health"
 )
 
 // scans returns a hospital whose patients have some rows each, with a file in each row, followed by 20 patients without a file.
@@ -65,7 +65,7 @@ func TestNoSinglePatientDecidesThatAPrivateStepIsAnOutage(t *testing.T) {
 		cfg.Folder = t.TempDir()
 		counted := privateRound(t, p, p.initialState(floats(0, 0, 0, 0, 0)), 0, 1, 2, 3)
 		update, err := New(t.Context(), p, cfg).UpdateSampled(counted, [32]byte{})
-		_, isHeld := errors.AsType[*outage.Error](err)
+		_, isHeld := errors.AsType[*health.OutageError](err)
 		if update != nil || errors.Is(err, errFilesGone) != c.isOutage || c.isOutage && !isHeld || strings.Contains(err.Error(), ".png") {
 			t.Errorf("%+v: got the error %v", c, err)
 		}

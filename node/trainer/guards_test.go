@@ -11,7 +11,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/model/analysis"
-	"consilium/model/batchnorm"
 	"consilium/node/trainer/reads"
 	"consilium/protocol"
 )
@@ -24,7 +23,7 @@ func TestNeitherAPrivateStudyNorAValidationSumsBatchNormsAverages(t *testing.T) 
 		"":                func(p *Plan) { p.Privacy = nil },
 	} {
 		p := privatePlan(t, nil)
-		p.JointNorms = &batchnorm.Layers{Channels: []int{1}}
+		p.JointNorms = &jointNorms{Channels: []int{1}}
 		s, err := p.decodeState(p.initialState(floats(0, 0, 0, 0, 0)))
 		require.NoError(t, err)
 

@@ -11,8 +11,8 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/model/curve"
+	"consilium/node/health"
 	"consilium/node/trainer/lastrun"
-	"consilium/node/trainer/outage"
 )
 
 // Conclude runs a script whose loop consilium.fit has replaced once more, and lets fit return with the result of a finished training.
@@ -30,7 +30,7 @@ func (t *Trainer) Conclude(final []byte) error {
 	defer cancel()
 
 	s, _ := t.decodeState(final) // Course has decoded it
-	if err = t.runToEnd(ctx, course, t.historyOf(s, course)); err != nil && t.ctx.Err() == nil && !errors.Is(err, outage.ErrNotStarted) {
+	if err = t.runToEnd(ctx, course, t.historyOf(s, course)); err != nil && t.ctx.Err() == nil && !errors.Is(err, health.ErrNotStarted) {
 		t.remark(curve.TopicLastRun, fmt.Sprintf("The script's last run failed: %v. The study's model is not affected.", err))
 	}
 	return err

@@ -13,8 +13,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/trainer/outage"
-	"consilium/node/trainer/readiness"
+	"consilium/node/health"
 	"consilium/node/trainer/reads"
 )
 
@@ -46,7 +45,7 @@ func TestOnlyAProgramThatHasNotStartedIsAwaitedBeforeItsFirstSum(t *testing.T) {
 		})
 		for attempt := range failuresBeforePause + 1 { // the last may fall into the pause
 			_, err = h.Update(state)
-			cause, isOutage := errors.AsType[*outage.Error](err)
+			cause, isOutage := errors.AsType[*health.OutageError](err)
 			if err == nil || isOutage != (c.want != "") || !strings.Contains(err.Error(), c.want) {
 				t.Fatalf("%v, attempt %d: got %v, an outage: %t; want %q", c.command, attempt, err, isOutage, c.want)
 			}
@@ -84,7 +83,7 @@ func TestOnlyALauncherIsBlamedForExitCode127(t *testing.T) {
 // An outdated sandbox accepts any program, and hangs up on a question about itself.
 func TestASandboxOfAnEarlierReleaseGetsNoArchive(t *testing.T) {
 	command := sandboxThat(t, func(conn net.Conn) {
-		if line, _ := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, readiness.Frame) {
+		if line, _ := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, ReadinessFrame) {
 			_, _ = io.Copy(io.Discard, conn)
 		}
 	})

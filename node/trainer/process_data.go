@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"consilium/model/table"
-	"consilium/node/trainer/readiness"
 	"consilium/node/trainer/reads"
 )
 
@@ -25,7 +24,7 @@ func (cfg Config) launchWithData(b *Bundle) (_ *process, err error) {
 		err = reads.CheckHidden(cfg.Command, cfg.DataFolder)
 	}
 	if err == nil && cfg.data.InPlace { // a sandbox that fails this check would start the program without its data
-		err = errors.Join(readiness.Check(strings.Join(cfg.Command, " "), nil)...)
+		err = errors.Join(CheckReadiness(strings.Join(cfg.Command, " "), nil)...)
 	}
 	if err == nil && b.Reads.IsTable() {
 		cfg.data.Table, err = b.Reads.Render(cfg.Rows, cfg.layout.Patients, cmp.Or(cfg.table, &table.Table{}).Dictionary)

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/trainer/programcheck"
 )
 
 func TestAFindingIsTreatedByItsKindAndNotByItsWords(t *testing.T) {
@@ -22,7 +21,7 @@ func TestAFindingIsTreatedByItsKindAndNotByItsWords(t *testing.T) {
 		t.Errorf("certain are %q, want %q", certain, want)
 	}
 	want := []string{"Reworded.", "It differs from the pooled one.", "The author's trials left open whether all is well."}
-	if got := programcheck.ToPack(all); !slices.Equal(got, want) {
+	if got := FindingsToPack(all); !slices.Equal(got, want) {
 		t.Errorf("the pack has %q, want %q", got, want)
 	}
 }

@@ -17,7 +17,6 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/node/trainer/readiness"
 )
 
 // A program's standard error may contain patients' values, so a sandbox does not pass it on. When the program fails, Serve sends
@@ -136,9 +135,9 @@ func diagnoseStart(failure error) string {
 	text := fmt.Sprintf("%s (%v)", notStarted, failure)
 	switch {
 	case durable.IsFull(failure):
-		return text + ": " + readiness.MoreRoom
+		return text + ": " + MoreRoom
 	case errors.As(failure, new(*exec.Error)), errors.Is(failure, fs.ErrNotExist):
-		return text + ": " + readiness.OtherInterpreter
+		return text + ": " + OtherInterpreter
 	}
 	return text
 }
@@ -153,7 +152,7 @@ func sandboxObstacle(socket, diagnosis string) error {
 	}
 
 	// A service manager accepts the connection even if it cannot start Serve, and a last run ends before its diagnosis is written.
-	return errors.Join(readiness.Check(socketPrefix+socket, nil)...)
+	return errors.Join(CheckReadiness(socketPrefix+socket, nil)...)
 }
 
 // receivePipe reads the first byte of a socket, and the pipe that the node has attached to it. If there is none, it reads nothing

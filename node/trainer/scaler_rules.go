@@ -7,7 +7,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/disclosure"
-	"consilium/node/trainer/programcheck"
 	"consilium/protocol"
 )
 
@@ -150,7 +149,7 @@ func (in scalerInputs) byPatient(l tableLayout, countsCopiesOnce bool) (columns 
 
 // RareColumns returns the scalers' columns in which few of the author's patients differ from the commonest value, unless all are 0. cfg is
 // that of Inspect.
-func (b *Bundle) RareColumns(cfg Config) (rare []programcheck.Column) {
+func (b *Bundle) RareColumns(cfg Config) (rare []RareColumn) {
 	const minSharing = 5 // as for the levels of a drafted dictionary
 
 	var unnamed scalerColumns
@@ -160,7 +159,7 @@ func (b *Bundle) RareColumns(cfg Config) (rare []programcheck.Column) {
 	places := unnamed.labels()
 	for i, c := range b.scalerInputs.byPatient(cfg.layout, true) {
 		if c.isNonZero() && c.Uncommon < minSharing {
-			rare = append(rare, programcheck.Column{Name: c.Name, Place: places[i]})
+			rare = append(rare, RareColumn{Name: c.Name, Place: places[i]})
 		}
 	}
 	return rare

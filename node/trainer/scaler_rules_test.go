@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/trainer/programcheck"
 )
 
 // firstScalerSum plays the first sum of two scalers, after change has altered the second one's column at each of three hospitals.
@@ -90,7 +89,7 @@ func TestOnlyAColumnOfAFewPatientsIsRare(t *testing.T) {
 	for _, ones := range []int{0, 1, 4, 5} {
 		b.scalerInputs[0].Columns = append(b.scalerInputs[0].Columns, columnOf(indicator(ones)))
 	}
-	want := []programcheck.Column{{Name: "x", Place: "X[:, 1]"}, {Name: "x", Place: "X[:, 2]"}}
+	want := []RareColumn{{Name: "x", Place: "X[:, 1]"}, {Name: "x", Place: "X[:, 2]"}}
 	if got := b.RareColumns(Config{}); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/words"
-	"consilium/model/batchnorm"
 	"consilium/model/curve"
 	"consilium/protocol"
 )
@@ -25,7 +24,7 @@ const sectionNorms = "joint norms"
 
 // takeJointNorms records the layers that a program has offered, in place of its warning about them. A program that was packed without
 // them gets none. Likewise, only a new pack gets today's control.
-func (b *Bundle) takeJointNorms(offered *batchnorm.Layers) {
+func (b *Bundle) takeJointNorms(offered *jointNorms) {
 	wasPackedWithout := b.Untrained != "" && b.JointNorms == nil
 	if offered == nil || wasPackedWithout {
 		b.JointNorms = nil
@@ -33,7 +32,7 @@ func (b *Bundle) takeJointNorms(offered *batchnorm.Layers) {
 	}
 
 	if offered.Control = b.normControl(); b.Untrained == "" {
-		offered.Control = batchnorm.Control
+		offered.Control = normControl
 	}
 	b.JointNorms = offered
 	isReplaced := func(fault string) bool { return fault == offered.Otherwise }
@@ -42,7 +41,7 @@ func (b *Bundle) takeJointNorms(offered *batchnorm.Layers) {
 }
 
 // normControl returns the control that the pack records, or 0.
-func (b *Bundle) normControl() float64 { return cmp.Or(b.JointNorms, &batchnorm.Layers{}).Control }
+func (b *Bundle) normControl() float64 { return cmp.Or(b.JointNorms, &jointNorms{}).Control }
 
 // warnOfOldControl warns of a library that ignores the pack's control, as a container's may. Its hospital can take part all the same,
 // since the control changes only how fast its layers follow their batches.
@@ -159,9 +158,9 @@ func (p *Plan) warnOfBatchNorm(rounds int) []string {
 	case p.JointNorms == nil || p.Validate:
 	case !p.normalisesJointly():
 		return []string{p.JointNorms.Otherwise}
-	case rounds > 0 && rounds < batchnorm.MinRounds:
+	case rounds > 0 && rounds < minNormRounds:
 		return []string{fmt.Sprintf("The model has BatchNorm, whose joint statistics need about %d rounds, and the training has %d.",
-			batchnorm.MinRounds, rounds), "Where the hospitals' patients differ, the model can be much worse than the pooled one."}
+			minNormRounds, rounds), "Where the hospitals' patients differ, the model can be much worse than the pooled one."}
 	}
 	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/batchnorm"
 	"consilium/model/curve"
 )
 
@@ -17,7 +16,7 @@ const localWarning = "It has BatchNorm."
 // withNorms returns a program with two layers of one channel, and so with ten averages.
 func withNorms() *Bundle {
 	b := fitBundle(1)
-	b.JointNorms = &batchnorm.Layers{Channels: []int{1, 1}, Otherwise: localWarning}
+	b.JointNorms = &jointNorms{Channels: []int{1, 1}, Otherwise: localWarning}
 	return b
 }
 
@@ -95,7 +94,7 @@ func TestOnlyANewPackGetsJointNorms(t *testing.T) {
 	}{
 		"a new pack":         {isJoint: true},
 		"a pack of 0.15.0":   {bundle: Bundle{Untrained: "00"}},
-		"a pack that has it": {bundle: Bundle{Untrained: "00", JointNorms: &batchnorm.Layers{}}, isJoint: true},
+		"a pack that has it": {bundle: Bundle{Untrained: "00", JointNorms: &jointNorms{}}, isJoint: true},
 	} {
 		c.bundle.Faults = []string{localWarning}
 		c.bundle.takeJointNorms(withNorms().JointNorms)
@@ -111,8 +110,8 @@ func TestOnlyANewPackGetsTheControl(t *testing.T) {
 		want   float64
 	}{
 		"a new pack":         {want: 0.15},
-		"a pack of 0.16.0":   {bundle: Bundle{Untrained: "00", JointNorms: &batchnorm.Layers{}}},
-		"a pack that has it": {bundle: Bundle{Untrained: "00", JointNorms: &batchnorm.Layers{Control: 0.2}}, want: 0.2},
+		"a pack of 0.16.0":   {bundle: Bundle{Untrained: "00", JointNorms: &jointNorms{}}},
+		"a pack that has it": {bundle: Bundle{Untrained: "00", JointNorms: &jointNorms{Control: 0.2}}, want: 0.2},
 	} {
 		c.bundle.takeJointNorms(withNorms().JointNorms)
 		frame := c.bundle.startFrame(Start{})
@@ -125,7 +124,7 @@ func TestOnlyANewPackGetsTheControl(t *testing.T) {
 
 func TestALibraryThatIgnoresTheControlGetsARemark(t *testing.T) {
 	b := withNorms()
-	b.JointNorms.Control = batchnorm.Control
+	b.JointNorms.Control = normControl
 	p, err := NewPlan(Plan{Bundle: b, Parties: 3})
 	require.NoError(t, err)
 

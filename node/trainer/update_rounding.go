@@ -4,7 +4,6 @@ import (
 	"math"
 	"math/rand/v2"
 
-	"consilium/node/trainer/elementwise"
 	"consilium/protocol"
 )
 
@@ -37,17 +36,17 @@ func (t *update) dither(s state) *rand.ChaCha8 {
 // roundWords writes ⌊change·scale + u⌋ for each value, with u uniform in (0, 1). Whole numbers, and zero above all, stay as they
 // are. float64(…) around a product forbids a fused multiply-add, whose bits would differ between processors.
 func roundWords(out protocol.Vector, change delta, scale float64, dither *rand.ChaCha8) {
-	var dice [elementwise.DiceSize * batchSize]byte
+	var dice [diceSize * batchSize]byte
 	for at := 0; at < len(out); at += batchSize {
 		words := out[at:min(at+batchSize, len(out))]
-		_, _ = dither.Read(dice[:elementwise.DiceSize*len(words)]) // it never fails
+		_, _ = dither.Read(dice[:diceSize*len(words)]) // it never fails
 
 		if change.before == nil {
-			elementwise.Round(words, change.after[4*at:], scale, dice[:])
+			roundValues(words, change.after[4*at:], scale, dice[:])
 			continue
 		}
 		for i := range words {
-			words[i] = int64(math.Floor(float64(change.at(at+i)*scale) + elementwise.Dither(dice[:], i)))
+			words[i] = int64(math.Floor(float64(change.at(at+i)*scale) + ditherValues(dice[:], i)))
 		}
 	}
 }

@@ -12,7 +12,6 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/protocol"
-	"consilium/protocol/liveness"
 )
 
 // This file searches for federations that have a quorum online and do not advance. Package driver runs the same schedules on nodes.
@@ -155,7 +154,7 @@ func (c *churnRun) fail(format string, args ...any) {
 }
 
 // excuse asks the oracle about a standstill of these hospitals.
-func (c *churnRun) excuse(online protocol.Set) liveness.Exception {
+func (c *churnRun) excuse(online protocol.Set) Exception {
 	for _, p := range online.Parties() {
 		if r := c.hospitals[p].session.Round(); r != nil {
 			c.oracle.RecordHeld(r.Posts())
@@ -180,9 +179,9 @@ func (c *churnRun) play() string {
 	exception := c.excuse(c.Staying)
 	indispensable, _ := c.namedByStatus(c.Staying)
 	switch {
-	case exception == liveness.None:
+	case exception == NoException:
 		c.fail("%v stand still, and no exception applies", c.Staying)
-	case c.Staying.Has(c.Restored) && c.sitsOutSilently(c.hospitals[c.Restored]) && exception != liveness.HolderLeft:
+	case c.Staying.Has(c.Restored) && c.sitsOutSilently(c.hospitals[c.Restored]) && exception != HolderLeft:
 		c.fail("the restored hospital shows no pause: %s", exception)
 	case indispensable == protocol.Set{}:
 		c.fail("nobody names the awaited hospital: %s", exception)
@@ -212,7 +211,7 @@ func (c *churnRun) returnOneByOne() {
 			}
 			return
 		}
-		if c.excuse(online) != liveness.HolderLeft {
+		if c.excuse(online) != HolderLeft {
 			c.fail("%v still stand still after the return of %d", online, p)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/study"
-	"consilium/node/study/newstudy"
 	"consilium/protocol"
 	"consilium/protocol/pacing"
 )
@@ -32,10 +31,10 @@ func proposed(t *testing.T, n, colluders int, variant string) (twinSetting, int)
 	require.NoError(t, err)
 
 	roster := majorityOf(n)
-	s.Quorum = newstudy.QuorumForColluders(s, roster)
+	s.Quorum = study.QuorumForColluders(s, roster)
 	_, err = s.Settle(roster)
 	require.NoError(t, err)
-	return twinSetting{thresholds: s.RoundThresholds(roster), scheme: variant, packing: s.Packing}, newstudy.Coalition(s.Exposure(roster, 0))
+	return twinSetting{thresholds: s.RoundThresholds(roster), scheme: variant, packing: s.Packing}, study.Coalition(s.Exposure(roster, 0))
 }
 
 // playRestore lets a quorum with hospital 1 and the first twins run ahead. Hospital 1 is then restored, asks the peers that the adversary

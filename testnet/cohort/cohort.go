@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"consilium/model"
-	"consilium/model/na"
 	"consilium/model/table"
 	"consilium/testnet/input"
 )
@@ -52,7 +51,7 @@ func groupRows(all *table.Table, byPatient bool, clusters []string) []int {
 	keyOf := func(row int) uint64 { return uint64(row) }
 	if at := slices.IndexFunc(clusters, func(name string) bool { return all.Columns[name] != nil }); at >= 0 {
 		column := all.Columns[clusters[at]]
-		keyOf = func(row int) uint64 { return na.Bits(column[row]) }
+		keyOf = func(row int) uint64 { return table.ValueBits(column[row]) }
 	} else if all.Repeats && byPatient {
 		keyOf = func(row int) uint64 { return all.Subjects[row] }
 	}

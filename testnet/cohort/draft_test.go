@@ -9,7 +9,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/na"
 	"consilium/model/outcome"
 	"consilium/model/table"
 )
@@ -86,7 +85,7 @@ func TestADraftOfAnOutcomeFitsItsTable(t *testing.T) {
 	rows, _, err := table.Open(t.Context(), m, d)
 	require.NoError(t, err)
 
-	if y := rows.Columns["y"]; !slices.Equal(d.Find("y").Levels, []string{"2", "4"}) || !na.IsInvalid(y[0]) || y[1] != 1 || y[2] != 0 {
+	if y := rows.Columns["y"]; !slices.Equal(d.Find("y").Levels, []string{"2", "4"}) || !table.IsInvalid(y[0]) || y[1] != 1 || y[2] != 0 {
 		t.Errorf("7, 4 and 2 are read as %v by\n%s", y[:3], draft.Dictionary)
 	}
 }
@@ -126,8 +125,8 @@ func TestWrittenTablesKeepInvalidValuesApartFromGaps(t *testing.T) {
 
 	again, err := FromFiles(t.Context(), dictionary, mappings, 1, Asked{Strict: true})
 	require.NoError(t, err)
-	if y := again.Tables[0].Columns["y"]; na.Count(y, na.IsInvalid) != 60 || na.Count(y, na.IsGap) != 60 {
-		t.Errorf("%s; expected 60 invalid values and 60 gaps", na.Describe(na.Causes("y", y)))
+	if y := again.Tables[0].Columns["y"]; table.CountValues(y, table.IsInvalid) != 60 || table.CountValues(y, table.IsGap) != 60 {
+		t.Errorf("%s; expected 60 invalid values and 60 gaps", table.DescribeCauses(table.MissingCauses("y", y)))
 	}
 }
 

@@ -15,7 +15,6 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/formula"
 	"consilium/model/outcome"
-	"consilium/model/reading"
 	"consilium/model/table"
 	"consilium/testnet/input"
 )
@@ -31,7 +30,7 @@ type Asked struct {
 	KeepsNames bool // a draft's variables are not renamed as the questions call them
 
 	Encoding string            // of the tables, if the command names one
-	Loaded   map[string][]byte // by file, as in [reading.Options]
+	Loaded   map[string][]byte // by file, as in [table.Options]
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
 	Seed  uint64 // of the split
@@ -39,9 +38,9 @@ type Asked struct {
 
 // draftOptions returns what a draft needs to know about the questions. An outcome whose levels the user lists is left to
 // [Cohort.SetLevels].
-func (a Asked) draftOptions() reading.Options {
+func (a Asked) draftOptions() table.Options {
 	options := outcome.DraftOptions(a.Questions)
-	options.Outcomes = slices.DeleteFunc(options.Outcomes, func(o reading.Outcome) bool {
+	options.Outcomes = slices.DeleteFunc(options.Outcomes, func(o table.Outcome) bool {
 		return slices.ContainsFunc(a.Levels, func(entry string) bool { return strings.HasPrefix(entry, o.Name+"=") })
 	})
 	return options
@@ -402,7 +401,7 @@ func Describe(d *table.Dictionary) string {
 			list = append(list, v.Name+" (files: "+strings.Join(v.File, ", ")+")")
 		case v.Levels != nil:
 			list = append(list, v.Name+" ("+strings.Join(v.Levels, ", ")+")")
-		case v.Range == reading.NoRange:
+		case v.Range == table.NoRange:
 			list = append(list, v.Name+" (a number)")
 		case v.Date:
 			day := func(n float64) string { return time.Unix(int64(n)*24*60*60, 0).UTC().Format(time.DateOnly) }

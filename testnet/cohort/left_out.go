@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/heading"
 	"consilium/model/outcome"
 	"consilium/model/table"
 	"consilium/testnet/input"
@@ -48,8 +47,8 @@ func CheckTwins(d *table.Dictionary, left []table.LeftOut, names []string) error
 		}
 
 		// A given dictionary may compute the variable, or take it from another column.
-		own := heading.Variable{Label: v.Label, Unit: v.Unit}.Heading()
-		typed := heading.Parse(l.Column)
+		own := table.SoughtVariable{Label: v.Label, Unit: v.Unit}.Heading()
+		typed := table.ParseHeading(l.Column)
 		isOther := l.Why != isUnused && own.Signs+own.Unit != typed.Signs+typed.Unit && !slices.Contains(names, v.Name)
 		if isOther || own.Contradicts(typed) {
 			return &input.Error{Cause: CheckUsable([]table.LeftOut{l}, l.Column)}

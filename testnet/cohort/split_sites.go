@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -45,7 +44,7 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 	}
 
 	values := c.Tables[0].Columns[v.Name]
-	if missing := na.Count(values, math.IsNaN); missing > 0 {
+	if missing := table.CountValues(values, math.IsNaN); missing > 0 {
 		return nil, fmt.Errorf("split: %s is missing in %s, and every row needs a hospital: fill it in, or remove those rows",
 			name, words.Count(missing, "row"))
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/internal/base/durable"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -97,7 +96,7 @@ func tableText(t *table.Table) ([]byte, error) {
 	hasInvalid := false
 	for _, v := range t.Dictionary.Variables {
 		names = append(names, v.Name)
-		hasInvalid = hasInvalid || slices.ContainsFunc(t.Columns[v.Name], na.IsInvalid)
+		hasInvalid = hasInvalid || slices.ContainsFunc(t.Columns[v.Name], table.IsInvalid)
 	}
 	text := t.CSV(names)
 	if !hasInvalid {
@@ -110,8 +109,8 @@ func tableText(t *table.Table) ([]byte, error) {
 	}
 	for column, name := range names {
 		for row, x := range t.Columns[name] {
-			if na.IsInvalid(x) {
-				records[1+row][column] = na.InvalidCell
+			if table.IsInvalid(x) {
+				records[1+row][column] = table.InvalidCell
 			}
 		}
 	}

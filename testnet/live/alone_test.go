@@ -10,8 +10,8 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
-	"consilium/model/carry"
 	"consilium/model/curve"
+	"consilium/model/optimiser"
 	"consilium/node/study"
 	"consilium/testnet/standing"
 )
@@ -67,7 +67,7 @@ func trainTogether(t *testing.T, c *comparison, rounds int, isAway func(hospital
 				continue
 			}
 			present = append(present, i+1)
-			for j, value := range c.question.Add(carry.At(known, i+1), rows) {
+			for j, value := range c.question.Add(optimiser.CarryAt(known, i+1), rows) {
 				sum[j] += value
 			}
 		}

@@ -10,7 +10,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/curve"
 	"consilium/node/results"
-	"consilium/node/results/modeluse"
 	"consilium/node/service"
 	"consilium/testnet/standing"
 )
@@ -60,7 +59,7 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 		}
 	}
 	folder = results.Folder(node.Home, folder)
-	if advice := modeluse.InPython(folder); advice != "" {
+	if advice := results.UsedInPython(folder); advice != "" {
 		r.Text = strings.TrimSpace(r.Text) + "\n\n" + advice
 	} else if results.HasTrained(folder) {
 		r.Commands = []string{predict}

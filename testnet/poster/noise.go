@@ -10,7 +10,6 @@ import (
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/testnet"
-	"consilium/testnet/noisecost"
 )
 
 // noiseExhibit is `reproduce noise`, which shows how much accuracy differential privacy costs the task heart, by epsilon and number of
@@ -81,7 +80,7 @@ func runNoise(ctx context.Context, opt Options) (Exhibit, error) {
 
 // learnWithNoise measures the accuracy of a task at one privacy level, on a share of its training rows.
 func learnWithNoise(task, folder string, epsilon, share float64, seeds int) (NoisePoint, error) {
-	p, err := noisecost.Measure(func(seed uint64) (*model.Program, []model.Split, error) {
+	p, err := measureNoiseCost(func(seed uint64) (*model.Program, []model.Split, error) {
 		return testnet.Rehearsal(task, folder, epsilon, seed)
 	}, epsilon, share, seeds)
 	return NoisePoint(p), err

@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"consilium/model/analysis"
-	"consilium/model/carry"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -62,7 +62,7 @@ func TakeSumOver(ask analysis.Together, known analysis.Known, tables []*table.Ta
 	sum := make([]float64, ask.Next(known))
 	var included []int
 	for _, hospital := range present {
-		part := ask.Add(carry.At(known, hospital), tables[hospital-1])
+		part := ask.Add(optimiser.CarryAt(known, hospital), tables[hospital-1])
 		if part != nil { // else it abstains from a vote
 			included = append(included, hospital)
 		}

@@ -17,7 +17,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"consilium/testnet/ports"
 	"consilium/testnet/rig"
 )
 
@@ -58,7 +57,7 @@ func (m *member) homeFlags() []string {
 
 // addMember prepares a home with a port for its page, and a table of synthetic patients.
 func (f *federation) addMember() error {
-	free, err := ports.Free(2)
+	free, err := rig.FreePorts(2)
 	if err != nil {
 		return err
 	}

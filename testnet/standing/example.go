@@ -10,8 +10,8 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/model/nnetcall"
 	"consilium/model/table"
+	"consilium/node/study"
 	"consilium/testnet/input"
-	"consilium/testnet/studytext"
 )
 
 // This file has the study that a testnet of invented patients proposes by default.
@@ -59,9 +59,9 @@ func (f Playground) writeExample(hospitals int) (file string, err error) {
 	// All nodes share this machine's processors, so more of them need longer deadlines.
 	s.Tick = (20 * time.Millisecond * time.Duration(max(1, hospitals/4))).String()
 
-	text, err := studytext.Encode(s)
+	text, err := study.Encode(s)
 	text = fmt.Appendf(text, "\n[analysis]\n%s\n", questions) // in their own order
-	if err := cmp.Or(err, studytext.Check(text, f.Dir)); err != nil {
+	if err := cmp.Or(err, study.CheckText(text, f.Dir)); err != nil {
 		return "", &input.Error{Cause: fmt.Errorf("the built-in example cannot have these settings: %w", err)}
 	}
 
@@ -75,7 +75,7 @@ func (f Playground) exampleSettings() string {
 	keys.Scheme = ""
 	keys.Hybrid = false
 
-	text, _ := studytext.Encode(keys) // writeExample reports an error
+	text, _ := study.Encode(keys) // writeExample reports an error
 	for _, option := range f.Settings.Network {
 		text = fmt.Appendln(text, option)
 	}

@@ -24,7 +24,6 @@ import (
 	"consilium/protocol/scheme"
 	"consilium/testnet/cohort"
 	"consilium/testnet/input"
-	"consilium/testnet/ports"
 	"consilium/testnet/rig"
 )
 
@@ -115,7 +114,7 @@ func Found(ctx context.Context, dir, program string, tables []Table, liars, drop
 // foundFor is Found for studies under a scheme. For paillier it deals the published test key.
 func foundFor(ctx context.Context, dir, program string, tables []Table, liars, dropouts int, schemeName string) (*Federation, error) {
 	// Each hospital needs two ports: the first half are for libp2p, the second for the pages.
-	free, err := ports.Free(2 * len(tables))
+	free, err := rig.FreePorts(2 * len(tables))
 	if err != nil {
 		return nil, err
 	}

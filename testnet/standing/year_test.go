@@ -26,7 +26,6 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/cohort"
-	"consilium/testnet/ports"
 	"consilium/testnet/rig"
 )
 
@@ -206,7 +205,7 @@ func (y *year) happen(ctx context.Context, event string, number int) error {
 		}
 		return y.joins(ctx)
 	case moves:
-		port, err := ports.Free(1)
+		port, err := rig.FreePorts(1)
 		if err != nil {
 			return err
 		}
@@ -255,7 +254,7 @@ func (y *year) joins(ctx context.Context) error {
 	if err := host.ask(ctx, &invited, "invite", t.Name); err != nil {
 		return err
 	}
-	free, err := ports.Free(1)
+	free, err := rig.FreePorts(1)
 	if err != nil {
 		return err
 	}

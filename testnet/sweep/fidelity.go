@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/node/study/newstudy"
+	"consilium/node/study"
 	"consilium/testnet/availability"
 )
 
@@ -24,7 +24,7 @@ type Saved struct {
 
 // fidelityCautions says where a run that has ended differs from a proposed study, or from the saved run that it repeats.
 func (s *simulation) fidelityCautions() (cautions []string) {
-	if !newstudy.CanStartInTurns(s.Study, s.Thresholds) && slices.ContainsFunc(s.schedules, s.beginsAway) {
+	if !study.CanStartInTurns(s.Study, s.Thresholds) && slices.ContainsFunc(s.schedules, s.beginsAway) {
 		cautions = append(cautions, startCaution)
 	}
 	switch saved := s.Saved; {

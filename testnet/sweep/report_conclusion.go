@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/node/trainer/programcheck"
+	"consilium/node/trainer"
 )
 
 // conclusion returns the paragraphs with which a report begins: what each variant shows, and what limits that. It states figures and
@@ -18,8 +18,8 @@ func (r *Report) conclusion() (paragraphs []string) {
 		metric = metrics[0]
 	}
 
-	if slices.ContainsFunc(r.runs, func(run *Run) bool { return slices.Contains(run.Setting.Warnings, programcheck.SameExamples) }) {
-		paragraphs = append(paragraphs, programcheck.SameExamples)
+	if slices.ContainsFunc(r.runs, func(run *Run) bool { return slices.Contains(run.Setting.Warnings, trainer.SameExamples) }) {
+		paragraphs = append(paragraphs, trainer.SameExamples)
 	}
 
 	for _, choice := range r.choices() {

@@ -12,8 +12,8 @@ import (
 
 	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
+	"consilium/node/trainer"
 	"consilium/node/trainer/footprint"
-	"consilium/node/trainer/programcheck"
 	"consilium/protocol"
 )
 
@@ -293,7 +293,7 @@ func (r *Report) notes() (notes []string) {
 
 	for _, setting := range r.settings() {
 		for _, warning := range setting.Warnings {
-			if warning != programcheck.SameExamples { // the conclusion begins with it
+			if warning != trainer.SameExamples { // the conclusion begins with it
 				notes = words.Add(notes, warning)
 			}
 		}

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"consilium/model/fitted"
-	"consilium/model/note"
 	"consilium/model/table"
 )
 
@@ -27,7 +26,7 @@ type Answer struct {
 	// Note says what is missing from the answer, and why.
 	Note string `json:"note,omitempty"`
 	// NoteFacts is what this module's commands need to know of Note.
-	NoteFacts note.Facts `json:"-"`
+	NoteFacts NoteFacts `json:"-"`
 
 	// Model predicts the outcome of new patients. It is nil if the answer is no formula, and is kept in a file of its own.
 	Model *fitted.Model `json:"-"`

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"consilium/model/analysis/internal/num"
-	"consilium/model/analysis/internal/period"
 )
 
 // Period is a row of one group's life table.
@@ -14,7 +13,7 @@ type Period struct {
 	AtRisk  float64   // just before Time
 	Exposed float64   // the denominator of the hazard: AtRisk, or its actuarial correction
 	Ended   []float64 // the censorings, followed by the events of each cause
-	Timing  period.Timing
+	Timing  Timing
 }
 
 // point returns a point of a curve. As in R, the confidence interval is symmetric on the log scale.

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"consilium/model/analysis/internal/num"
-	"consilium/model/analysis/internal/period"
 )
 
 // This file protects the end of a survival curve, where events are few and far apart. Merging them into the preceding interval would
@@ -24,7 +23,7 @@ type tail struct {
 // follow-up, and before fewer than MinCount patients are left.
 func readersCurves(strata string, causes []string, all []Period, confType string) (points []Point, events float64) {
 	// Drop the last intervals while their end, or the number at risk after them, would describe a few patients.
-	for len(all) > 0 && (all[len(all)-1].Timing.Reach == period.BeyondFollowUp || isSmall(all[len(all)-1].remaining())) {
+	for len(all) > 0 && (all[len(all)-1].Timing.Reach == BeyondFollowUp || isSmall(all[len(all)-1].remaining())) {
 		all = all[:len(all)-1]
 	}
 

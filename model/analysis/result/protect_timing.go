@@ -3,12 +3,10 @@ package result
 import (
 	"math"
 	"slices"
-
-	"consilium/model/analysis/internal/period"
 )
 
 // This file merges the fine intervals of a study's life table into those that readers see; protect_curve.go says why. A merged interval
-// keeps a [period.Timing], so that the curve can be interpolated within it. Exact figures there would reveal the small counts of the
+// keeps a [Timing], so that the curve can be interpolated within it. Exact figures there would reveal the small counts of the
 // fine intervals, so each is rounded to a multiple of MinCount patients.
 
 // joinedTable joins a group's intervals until each has no event or enough of them, and until no few patients are left after it.
@@ -108,9 +106,9 @@ func roundedCensored(n, all float64) float64 {
 func roundUp(n float64) float64 { return MinCount * math.Ceil(n/MinCount) }
 
 // joinedTiming returns the rounded timing of consecutive intervals with so many events.
-func joinedTiming(parts []Period, events float64) period.Timing {
+func joinedTiming(parts []Period, events float64) Timing {
 	first, last := parts[0], parts[len(parts)-1]
-	t := period.Timing{Step: first.Timing.Step, From: first.Timing.From, Mean: 0.5, Late: roundUp(last.Timing.Late)}
+	t := Timing{Step: first.Timing.Step, From: first.Timing.From, Mean: 0.5, Late: roundUp(last.Timing.Late)}
 	// Last stays exact only if it equals the exits of a single interval, which readers see anyway.
 	if t.Last = last.Timing.Last; len(parts) > 1 || t.Last < last.Ended[0]+last.Events() {
 		t.Last = MinCount * math.Floor(t.Last/MinCount)

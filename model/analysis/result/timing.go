@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"consilium/model/analysis/internal/num"
-	"consilium/model/analysis/internal/period"
 )
 
 // A study knows how many patients had the event or were censored in an interval, but not their order or times. So its curves differ
@@ -23,7 +22,7 @@ type Bounds [2]Number
 
 // accuracy is what a point of a study's curve keeps of its interval, and how far it can be from the exact curve.
 type accuracy struct {
-	period.Timing
+	Timing
 	Times     float64 // of the grid in the interval
 	Exposed   float64
 	Low, High float64

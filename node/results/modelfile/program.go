@@ -12,7 +12,6 @@ import (
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
-	"consilium/node/trainer/jsonfloat"
 	"consilium/protocol"
 )
 
@@ -60,7 +59,7 @@ type plainManifest Manifest
 
 // MarshalJSON writes a setting of 1.0 as a float, so that the program predicts with the types that it was trained with.
 func (m Manifest) MarshalJSON() ([]byte, error) {
-	m.Settings.Settings = jsonfloat.Mark(m.Settings.Settings)
+	m.Settings.Settings = trainer.MarkFloats(m.Settings.Settings)
 	return json.Marshal(plainManifest(m))
 }
 

@@ -9,9 +9,9 @@ import (
 	"consilium/internal/base/progress"
 	"consilium/model/curve"
 	"consilium/node/driver/attendance"
+	"consilium/node/health"
 	"consilium/node/rounds"
 	"consilium/node/study"
-	"consilium/node/trainer/outage"
 )
 
 // TrainAlone trains the copy that a program asks for by alone=True, given the study's final state. start prepares the program. The
@@ -42,7 +42,7 @@ func (s Source) TrainAlone(ctx context.Context, state []byte, start func(context
 	if ctx.Err() != nil {
 		return nil
 	}
-	if !isPrepared || errors.Is(err, outage.ErrNotStarted) {
+	if !isPrepared || errors.Is(err, health.ErrNotStarted) {
 		log.Warn("the training on this hospital's patients alone cannot start yet, and stays due", "study", s.Study.Name, "error", err)
 		return nil
 	}

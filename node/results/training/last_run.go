@@ -7,9 +7,9 @@ import (
 
 	"consilium/internal/base/panics"
 	"consilium/model/curve"
+	"consilium/node/health"
 	"consilium/node/rounds"
 	"consilium/node/trainer/lastrun"
-	"consilium/node/trainer/outage"
 )
 
 // RunScript lets a script run to its end with the study's final state, if that is due. start prepares the program. It reports whether
@@ -37,7 +37,7 @@ func (s Source) RunScript(ctx context.Context, state []byte, start func(context.
 	switch {
 	case ctx.Err() != nil:
 		return false
-	case !isPrepared || errors.Is(err, outage.ErrNotStarted):
+	case !isPrepared || errors.Is(err, health.ErrNotStarted):
 		log.Warn("the script's last run cannot start yet, and stays due", "study", s.Study.Name, "error", err)
 		_ = curve.NoteRemark(s.dir(), curve.TopicLastRun, "The script's last run cannot start yet, and stays due. The node's log says why.")
 		return false

@@ -10,9 +10,8 @@ import (
 	"time"
 
 	"consilium/model/analysis"
-	"consilium/model/carry"
 	"consilium/model/curve"
-	"consilium/model/lbfgs"
+	"consilium/model/optimiser"
 	"consilium/model/report"
 	"consilium/node/driver"
 	"consilium/node/results/modelfile"
@@ -55,7 +54,7 @@ func (s Source) ForgetGradients() error {
 	if err := known.UnmarshalBinary(reached.State); err != nil {
 		return err
 	}
-	cleaned := lbfgs.Forget(carry.Forget(known))
+	cleaned := optimiser.ForgetLBFGS(optimiser.ForgetCarried(known))
 	if len(cleaned) == len(known) {
 		return nil
 	}

@@ -13,12 +13,10 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/model/reading"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/record"
-	"consilium/node/record/outline"
 	"consilium/node/results/resultdir"
 	"consilium/node/roster"
 	"consilium/node/study"
@@ -66,7 +64,7 @@ func New(home string, entries ...*Entry) *Catalogue {
 		home:    home,
 		folders: sync.OnceValue(func() *resultdir.Index { return resultdir.Scan(home) }),
 		record:  sync.OnceValues(func() (*Record, error) { return groupByStudy(record.Read(home)) }),
-		outline: sync.OnceValues(func() (*Record, error) { return groupByStudy(outline.CachedRecord(home)) }),
+		outline: sync.OnceValues(func() (*Record, error) { return groupByStudy(record.CachedOutline(home)) }),
 	}
 	for _, e := range entries {
 		e.Catalogue = c
@@ -160,8 +158,8 @@ func (e *Entry) Dictionary() []byte {
 
 // LacksRanges reports whether a dictionary stems from the draft for adaptive = TRUE, which may have no number at all. d may be nil.
 func LacksRanges(d *table.Dictionary) bool {
-	lacksRange := func(v table.Variable) bool { return v.Range == reading.NoRange }
-	return d != nil && (slices.Equal(d.Missing, reading.FixedMissing) || slices.ContainsFunc(d.Variables, lacksRange))
+	lacksRange := func(v table.Variable) bool { return v.Range == table.NoRange }
+	return d != nil && (slices.Equal(d.Missing, table.FixedMissing) || slices.ContainsFunc(d.Variables, lacksRange))
 }
 
 // LatestApproved returns the latest study that has a dictionary, has this hospital's standing approval, and counts, or else nil.

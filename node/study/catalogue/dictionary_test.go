@@ -3,7 +3,6 @@ package catalogue
 import (
 	"testing"
 
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -15,8 +14,8 @@ func TestAPrivateDraftIsRecognisedWithAndWithoutNumbers(t *testing.T) {
 	}{
 		{nil, false},
 		{&table.Dictionary{Missing: []string{"", "NA"}, Variables: []table.Variable{category, {Name: "age", Range: [2]float64{0, 110}}}}, false},
-		{&table.Dictionary{Variables: []table.Variable{category, {Name: "age", Range: reading.NoRange}}}, true},
-		{&table.Dictionary{Missing: reading.FixedMissing, Variables: []table.Variable{category}}, true},
+		{&table.Dictionary{Variables: []table.Variable{category, {Name: "age", Range: table.NoRange}}}, true},
+		{&table.Dictionary{Missing: table.FixedMissing, Variables: []table.Variable{category}}, true},
 	} {
 		if got := LacksRanges(c.dictionary); got != c.want {
 			t.Errorf("LacksRanges(%+v) = %v, want %v", c.dictionary, got, c.want)

@@ -26,7 +26,7 @@ type History struct {
 // Record returns the home's audit record. After an error it has the events before the damage.
 func (c *Catalogue) Record() (*Record, error) { return c.record() }
 
-// Outline is Record without the single rounds: see [consilium/node/record/outline.CachedRecord].
+// Outline is Record without the single rounds: see [consilium/node/record.CachedOutline].
 func (c *Catalogue) Outline() (*Record, error) { return c.outline() }
 
 func groupByStudy(events []record.Event, err error) (*Record, error) {

@@ -8,7 +8,6 @@ import (
 	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/defaults"
-	"consilium/node/study/newstudy"
 	"consilium/node/study/proposal"
 )
 
@@ -55,7 +54,7 @@ func (e *Entry) HasStudyFile(written []byte) bool {
 	read := func(name string) ([]byte, error) { return e.Study.Proposal.Files[name], nil }
 	spec, err := study.Parse(written, read)
 	if err == nil {
-		spec, err = newstudy.Complete(spec, newstudy.Federation{Thresholds: e.Roster.Thresholds()}, read)
+		spec, err = study.Complete(spec, study.Federation{Thresholds: e.Roster.Thresholds()}, read)
 	}
 	if err != nil { // so it was never proposed with the stored files
 		return false

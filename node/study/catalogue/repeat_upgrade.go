@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/model/heading"
 	"consilium/model/nnetcall"
+	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/node/trainer"
@@ -95,7 +95,7 @@ func subjectsOf(s *study.Study, files map[string][]byte) []subject {
 func outcomeOf(variables ...string) subject {
 	var names []string
 	for _, v := range variables {
-		names = append(names, heading.VariableName(v))
+		names = append(names, table.VariableName(v))
 	}
 	slices.Sort(names)
 	return subject{"outcome", strings.Join(slices.Compact(names), " ")}

@@ -2,7 +2,7 @@ package proposal
 
 import (
 	"consilium/internal/base/words"
-	"consilium/node/study/newstudy"
+	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -255,7 +255,7 @@ func (s *Study) canDecrypt(hospitals protocol.Set) bool {
 func (s *Study) allHere(sight Sight) bool { return s.Approved().Within(sight.Here) }
 
 func (s *Study) startsInTurns(sight Sight) bool {
-	return sight.Visits != nil && newstudy.CanStartInTurns(s.Spec, s.t)
+	return sight.Visits != nil && study.CanStartInTurns(s.Spec, s.t)
 }
 
 // hasWaitedInVain reports whether the wait for an approver has run out, in a study that needs all hospitals. One that starts in turns

@@ -3,7 +3,6 @@ package mappings
 import (
 	"slices"
 
-	"consilium/model/heading"
 	"consilium/model/table"
 )
 
@@ -20,7 +19,7 @@ func Refuses(m *table.Mapping, refused []string) func(name string) bool {
 }
 
 func isAmong(name string, list []string) bool {
-	return slices.ContainsFunc(list, func(listed string) bool { return SameName(listed, name) || listed == heading.VariableName(name) })
+	return slices.ContainsFunc(list, func(listed string) bool { return SameName(listed, name) || listed == table.VariableName(name) })
 }
 
 // soleColumn returns the only name in a variable's entry in table.toml, or else the entry itself, which may be a header.

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -132,7 +131,7 @@ func (e Export) findUnclear(m *table.Mapping, unconverted table.Mapping, variabl
 		converted.Column[name] = respell(m.Column[name], report.ColumnsOf(name)[0])
 	}
 	rival, _ := e.read(converted)
-	if rows, _ := countMended(rival, own, na.IsOutOfRange); 2*rows > own.Rows {
+	if rows, _ := countMended(rival, own, table.IsOutOfRange); 2*rows > own.Rows {
 		return nil
 	}
 
@@ -162,7 +161,7 @@ func (l Last) pathOf(inherited Choice) string {
 func (l Last) checkRanges(e Export, inherited Choice, chosen, other table.Mapping, preposition string) error {
 	own, _ := e.read(chosen)
 	rival, _ := e.read(other)
-	rows, variables := countMended(own, rival, na.IsOutOfRange)
+	rows, variables := countMended(own, rival, table.IsOutOfRange)
 	if rows < minMisfits || 2*rows <= own.Rows {
 		return nil
 	}
@@ -197,7 +196,7 @@ func (e Export) findSigns(m *table.Mapping, unconverted table.Mapping, imported 
 		at := slices.IndexFunc(imported.Names, func(former string) bool { return fold(former) == fold(header) })
 
 		// An export's Weight may also have become weight by itself, so that is no sign where most values contradict it.
-		isRespelled := header == name && !slices.Contains(imported.Names, name) && 2*na.Count(read.Columns[name], na.IsOutOfRange) < read.Rows
+		isRespelled := header == name && !slices.Contains(imported.Names, name) && 2*table.CountValues(read.Columns[name], table.IsOutOfRange) < read.Rows
 		if (at < 0 || isRespelled) && (sources != nil || m.Columns != nil) && !slices.Contains(sources, header) {
 			s.ofDictionary = words.Add(s.ofDictionary, "names")
 		}
@@ -267,8 +266,8 @@ func (e Export) hasOtherMark(m table.Mapping, mark string) bool {
 	m.Decimal = strings.Trim(".,", mark)
 	opposite, _ := e.read(m)
 
-	gained, _ := countMended(stated, opposite, na.IsInvalid)
-	lost, _ := countMended(opposite, stated, na.IsInvalid)
+	gained, _ := countMended(stated, opposite, table.IsInvalid)
+	lost, _ := countMended(opposite, stated, table.IsInvalid)
 	return gained > 0 && lost == 0
 }
 

@@ -15,8 +15,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/na"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -168,8 +166,8 @@ func (f *authorsFile) spell(c *Column, v *table.Variable, cells []string) (diffe
 		return n
 	}
 
-	isGap := func(row int) bool { return math.IsNaN(values[row]) && !na.IsInvalid(values[row]) }
-	public := slices.Concat(v.Missing, f.Dictionary.Missing, reading.FixedMissing)
+	isGap := func(row int) bool { return math.IsNaN(values[row]) && !table.IsInvalid(values[row]) }
+	public := slices.Concat(v.Missing, f.Dictionary.Missing, table.FixedMissing)
 	c.Missing = f.commonest(cells, isGap, cmp.Or(v.Missing...), public...)
 
 	switch {

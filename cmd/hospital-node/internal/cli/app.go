@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"consilium/cmd/hospital-node/internal/terminal"
 	"consilium/internal/base/strict"
 	"consilium/node/study/catalogue"
 )
@@ -41,7 +40,7 @@ type App struct {
 	namesakes []catalogue.Namesake // of the studies that the command has found by name
 
 	screenOnce sync.Once
-	terminal   *terminal.Screen // see Screen
+	terminal   *Screen // see Screen
 }
 
 // Group returns a command that only has others below it.

@@ -3,16 +3,14 @@ package cli
 import (
 	"fmt"
 	"log/slog"
-
-	"consilium/cmd/hospital-node/internal/terminal"
 )
 
 // Commands write for people only through these methods, which apply --json, --quiet and --verbose. Results go to standard output, and
 // progress, warnings and the log to standard error.
 
 // Screen returns the renderer of all output for people.
-func (a *App) Screen() *terminal.Screen {
-	a.screenOnce.Do(func() { a.terminal = terminal.New(a.Stdout, a.Stderr) })
+func (a *App) Screen() *Screen {
+	a.screenOnce.Do(func() { a.terminal = newScreen(a.Stdout, a.Stderr) })
 	return a.terminal
 }
 

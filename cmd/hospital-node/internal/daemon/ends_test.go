@@ -9,7 +9,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/record"
 	"consilium/node/service"
 )
@@ -118,11 +118,11 @@ func TestAKeyCeremonySaysThatItEndsOpenStudies(t *testing.T) {
 		}
 		f.until(func() error { return m.propose("early", question) })
 
-		_, _, err := home.RequestKey(f.members[1].dir, f.network.Roster, keyrequest.Terms{Bits: 512, Insecure: true})
+		_, _, err := home.RequestKey(f.members[1].dir, f.network.Roster, invitation.Terms{Bits: 512, Insecure: true})
 		require.NoError(t, err)
 		f.until(says("If that begins before this study starts, the study ends."))
 
-		progress, err := keyrequest.ReadProgress(m.dir, f.network.Roster.Hash().String())
+		progress, err := invitation.ReadKeyProgress(m.dir, f.network.Roster.Hash().String())
 		require.NoError(t, err)
 		progress.Running = true
 		require.NoError(t, progress.Write(m.dir))

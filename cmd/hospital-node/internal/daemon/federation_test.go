@@ -22,10 +22,10 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/nodetest"
 	"consilium/node/rounds"
-	"consilium/node/scryptcost"
 	"consilium/node/service"
 	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
@@ -34,7 +34,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	scryptcost.Code = 1
+	identity.CodeScryptCost = 1
 	nodetest.Main(m)
 }
 

@@ -11,7 +11,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/model/recoding"
+	"consilium/model/analysis"
 	"consilium/node/results"
 	"consilium/node/tables"
 	"consilium/protocol"
@@ -117,7 +117,7 @@ func forgetCodings(t *testing.T, home string) {
 	require.NoError(t, err)
 
 	lines := slices.DeleteFunc(strings.SplitAfter(string(text), "\n"), func(line string) bool {
-		return recoding.IsListing(line) || strings.Contains(line, recoding.Exposed(""))
+		return analysis.IsListing(line) || strings.Contains(line, analysis.ExposedCondition(""))
 	})
 	require.NoError(t, os.WriteFile(file, []byte(strings.Join(lines, "")), 0o600))
 }

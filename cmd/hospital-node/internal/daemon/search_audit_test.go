@@ -10,7 +10,6 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/record"
-	"consilium/node/record/register"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
 )
@@ -203,7 +202,7 @@ func (a *audit) checkClaims(c claims) {
 	approvals := 0
 	for _, d := range c.decisions {
 		a.expect(a.hasDecided(d), "%s has not %s it, against %s", d.hospital, d.act, c.source)
-		if d == (decision{a.hospital.name, register.Approved}) {
+		if d == (decision{a.hospital.name, record.ActApproved}) {
 			approvals++
 		}
 	}
@@ -212,13 +211,13 @@ func (a *audit) checkClaims(c claims) {
 
 func (a *audit) hasDecided(d decision) bool {
 	switch d.act {
-	case register.Approved:
+	case record.ActApproved:
 		return a.hasApproved(d.hospital)
-	case register.Stopped:
+	case record.ActStopped:
 		return a.hasRefused(d.hospital) && d.hospital == a.proposer
-	case register.Withdrew:
+	case record.ActWithdrew:
 		return a.hasRefused(d.hospital) && a.hasApproved(d.hospital)
-	case register.Rejected: // before the start, a withdrawal is a rejection too
+	case record.ActRejected: // before the start, a withdrawal is a rejection too
 		p := a.parts[d.hospital]
 		return a.hasRefused(d.hospital) && d.hospital != a.proposer &&
 			(len(p.dealt) == 0 || a.grant(lostAnswer, a.schedule.named(d.hospital).hasForgotten(p.yes.succeeded)))

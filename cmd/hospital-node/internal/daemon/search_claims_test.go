@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"consilium/node/record"
-	"consilium/node/record/register"
 )
 
 // claims is what a receipt or an entry of the register states about its hospital's part in a study.
@@ -31,11 +30,11 @@ type claims struct {
 
 type decision struct {
 	hospital string
-	act      register.Act
+	act      record.Act
 }
 
 func readRegister(h *hospital, events []record.Event, f *facts) claims {
-	entry := register.Read(events, h.name, f.id)
+	entry := record.Register(events, h.name, f.id)
 	c := claims{
 		deniesSending: entry.DeniesSending(),
 		tookPart:      entry.HasBegun,
@@ -93,7 +92,7 @@ func readReceipt(h *hospital, f *facts) (*claims, error) {
 	c.used, _ = strconv.Atoi(field(receiptUsed))
 
 	for _, match := range receiptDecision.FindAllStringSubmatch(text, -1) {
-		d := decision{strings.ToLower(match[1]), register.Act(match[2])}
+		d := decision{strings.ToLower(match[1]), record.Act(match[2])}
 		if match[3] != "" { // only the hospital's own decisions have a date
 			d.hospital = h.name
 		}

@@ -11,7 +11,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/invitation/wishes"
+	"consilium/node/invitation"
 )
 
 // In these schedules an operator repeats no command after the restore, unless the test does.
@@ -90,7 +90,7 @@ func TestASignedRemovalEndsWithACopiedRoster(t *testing.T) {
 
 		s.switchOff(proposer)
 		s.restore(proposer)
-		if report, err := wishes.ReadReport(proposer.dir); !slices.Equal(report.Signed.Removals, []string{"h4"}) {
+		if report, err := invitation.ReadWishesReport(proposer.dir); !slices.Equal(report.Signed.Removals, []string{"h4"}) {
 			s.t.Errorf("the restore reports %+v (%v), want the signed removal of h4", report, err)
 		}
 		text, err := os.ReadFile(filepath.Join(s.remaining[1].dir, node.RosterFile))

@@ -21,10 +21,8 @@ import (
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/invitation"
-	"consilium/node/invitation/wishes"
 	"consilium/node/joining"
 	"consilium/node/record"
-	"consilium/node/record/auditlog"
 )
 
 // change is a change of members: one hospital leaves, or one joins.
@@ -324,7 +322,7 @@ func (s *schedule) completeChange() (err error) {
 func (s *schedule) auditMembers(h *hospital) error {
 	state, err := home.Membership(h.dir)
 	require.NoError(s.t, err)
-	if w := wishes.Of(state); !w.IsEmpty() {
+	if w := invitation.WishesOf(state); !w.IsEmpty() {
 		return fmt.Errorf("%s still has the wishes %+v", h.name, w)
 	}
 
@@ -342,7 +340,7 @@ func (s *schedule) auditMembers(h *hospital) error {
 	}
 
 	for _, e := range events {
-		if e.Kind == auditlog.Members {
+		if e.Kind == record.Members {
 			got = append(got, e.What)
 		}
 	}

@@ -20,7 +20,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/trainer"
 	"consilium/node/trainer/lastrun"
-	"consilium/node/trainer/readiness"
 )
 
 // program is a training program without Python. Its model is one matrix, whose values each hospital pulls towards a target of its own.
@@ -144,7 +143,7 @@ func reply(out io.Writer, fields string, body []byte) {
 func (b *sandbox) serve(conn net.Conn) {
 	in := bufio.NewReader(conn)
 	bundle, _ := readRequest(in)
-	if bundle.Type == readiness.Frame {
+	if bundle.Type == trainer.ReadinessFrame {
 		fmt.Fprintln(conn, `{"room":-1}`)
 		return
 	}

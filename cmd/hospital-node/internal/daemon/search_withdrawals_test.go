@@ -6,8 +6,8 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/test/require"
+	"consilium/node/study/catalogue"
 	"consilium/node/study/noticelog"
-	"consilium/node/study/withdrawal"
 )
 
 // repeatUnheardRefusals lets the operators of restored hospitals repeat the withdrawals of which no home knows any more. Half of them
@@ -45,7 +45,7 @@ func (s *schedule) repeatUnheardRefusals() {
 // withdrawOffline is `study stop` in a restored home whose node is off.
 func (s *schedule) withdrawOffline(h *hospital, f *facts) {
 	s.relieve(h, fullDisk)
-	_, err := withdrawal.Add(h.dir, f.id[:12], "", "")
+	_, err := catalogue.Withdraw(h.dir, f.id[:12], "", "")
 	s.log(h, fmt.Sprint("repeats its withdrawal from ", f), err)
 	s.ledger.update(func() { f.parts[h.name].no.typed++ })
 	s.witness.noteRefusal(h.name, f.id)
@@ -53,7 +53,7 @@ func (s *schedule) withdrawOffline(h *hospital, f *facts) {
 
 // readApprovals returns the studies that `restore` lists, and fails the test unless these are the open ones that the home has approved.
 func (s *schedule) readApprovals(h *hospital) (listed []string) {
-	entries, err := withdrawal.Approvals(h.dir)
+	entries, err := catalogue.OpenApprovals(h.dir)
 	require.NoError(s.t, err)
 	for _, e := range entries {
 		listed = append(listed, e.Hash)

@@ -17,7 +17,6 @@ import (
 	"consilium/node/study/catalogue"
 	"consilium/node/tables"
 	"consilium/node/tables/mappings"
-	"consilium/node/tables/snapshot"
 )
 
 type dataAddReport struct {
@@ -76,9 +75,9 @@ func newDataAdd(a *cli.App) *cobra.Command {
 
 func addData(ctx context.Context, a *cli.App, home string, source tables.Import) (*dataAddReport, error) {
 	r := &dataAddReport{}
-	last, hadTable := snapshot.Current(home)
+	last, hadTable := tables.Latest(home)
 	if hadTable { // the import may remove it
-		r.Before = snapshot.CountPatients(ctx, last)
+		r.Before = tables.CountPatients(ctx, last)
 	}
 
 	added, err := source.Add(ctx, home)
@@ -98,11 +97,11 @@ func addData(ctx context.Context, a *cli.App, home string, source tables.Import)
 	r.Mapping = added.Mapping.Name
 	r.Edited = added.Mapping.Changed
 	r.Dropped = added.Mapping.Warning
-	r.Patients = snapshot.CountPatients(ctx, added.Table)
+	r.Patients = tables.CountPatients(ctx, added.Table)
 	if f := r.Folder; f != nil {
 		a.Printf("%s\n%s\n", f.Reading(), strings.Join(f.Lines(), "\n"))
 	}
-	a.Printf("%s: %s.\n", snapshot.Describe(added.Table), r.describePatients())
+	a.Printf("%s: %s.\n", tables.Describe(added.Table), r.describePatients())
 	printMapping(a, added.Mapping)
 
 	studies, err := catalogue.Read(home)
@@ -167,7 +166,7 @@ func checkLatestDictionary(ctx context.Context, home string, studies *catalogue.
 		return nil
 	}
 
-	report, err := snapshot.Check(ctx, t, d)
+	report, err := tables.Check(ctx, t, d)
 	if err != nil {
 		return err
 	}

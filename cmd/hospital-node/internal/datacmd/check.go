@@ -19,7 +19,6 @@ import (
 	"consilium/node/roster"
 	"consilium/node/tables"
 	"consilium/node/tables/mappings"
-	"consilium/node/tables/snapshot"
 )
 
 // CheckFlags are the flags of `data check`. Other commands use them to find a table's mapping.
@@ -201,7 +200,7 @@ func chooseMapping(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Mappi
 		return nil, err
 	}
 
-	last := snapshot.Last(f.Home)
+	last := tables.LastImport(f.Home)
 	export := mappings.Export{Found: found, Encoding: f.encoding}
 	switch isRegular := len(found.Mapping.Command) == 0 && cli.IsRegularFile(found.Mapping.Path()); {
 	case last.Mapping != nil && isRegular:

@@ -14,7 +14,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/cmd/hospital-node/internal/fetch"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/model"
@@ -35,22 +34,22 @@ type dataGetFlags struct {
 }
 
 type dataGetReport struct {
-	Name   string         `json:"name"`
-	Folder string         `json:"folder"`
-	Files  []fetch.Result `json:"files"`
+	Name   string    `json:"name"`
+	Folder string    `json:"folder"`
+	Files  []fetched `json:"files"`
 }
 
 func newDataGet(a *cli.App) *cobra.Command {
 	f := &dataGetFlags{}
 	cmd := &cobra.Command{
-		Use:   "get " + strings.Join(fetch.Names(), "|"),
+		Use:   "get " + strings.Join(publicSetNames(), "|"),
 		Short: "Download and verify a public data set",
 		Long: "Downloads a data set from its publisher and verifies the SHA-256 of each file. Files that are\n" +
 			"already correct are skipped. A mirror must serve them as NAME/FILE.",
 		Example: "  hospital-node data get heart\n  hospital-node demo --task heart --data data/heart",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return cli.BadInput(fmt.Errorf("name one data set: %s", strings.Join(fetch.Names(), ", ")))
+				return cli.BadInput(fmt.Errorf("name one data set: %s", strings.Join(publicSetNames(), ", ")))
 			}
 			return nil
 		},
@@ -86,7 +85,7 @@ func getData(ctx context.Context, a *cli.App, f *dataGetFlags) (*dataGetReport, 
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}
-	r := &dataGetReport{Name: f.name, Folder: cmp.Or(f.out, filepath.Join("data", f.name)), Files: []fetch.Result{}}
+	r := &dataGetReport{Name: f.name, Folder: cmp.Or(f.out, filepath.Join("data", f.name)), Files: []fetched{}}
 	for _, file := range files {
 		result, err := getFile(ctx, file, r.Folder, f.timeout)
 		if err != nil {
@@ -102,10 +101,10 @@ func getData(ctx context.Context, a *cli.App, f *dataGetFlags) (*dataGetReport, 
 	return r, nil
 }
 
-func getFile(ctx context.Context, file fetch.File, folder string, timeout time.Duration) (fetch.Result, error) {
+func getFile(ctx context.Context, file publicFile, folder string, timeout time.Duration) (fetched, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	result, err := fetch.Get(ctx, file, folder)
+	result, err := fetchSet(ctx, file, folder)
 	if errors.Is(err, fs.ErrExist) {
 		err = cli.BadInput(err)
 	}
@@ -113,14 +112,14 @@ func getFile(ctx context.Context, file fetch.File, folder string, timeout time.D
 }
 
 // filesToGet validates the flags, and returns the files of the named data set, with their URLs at the mirror if there is one.
-func filesToGet(f *dataGetFlags) ([]fetch.File, error) {
-	files, ok := fetch.Set(f.name)
+func filesToGet(f *dataGetFlags) ([]publicFile, error) {
+	files, ok := publicSet(f.name)
 	switch {
 	case f.name == "synthetic":
 		return nil, errors.New("the patients of task synthetic are invented by `hospital-node demo`; there is nothing to get")
 	case !ok:
-		message := fmt.Sprintf("unknown data set %q; there are %s", f.name, strings.Join(fetch.Names(), ", "))
-		if nearest := strict.Nearest(f.name, fetch.Names()); nearest != "" {
+		message := fmt.Sprintf("unknown data set %q; there are %s", f.name, strings.Join(publicSetNames(), ", "))
+		if nearest := strict.Nearest(f.name, publicSetNames()); nearest != "" {
 			message += fmt.Sprintf("; did you mean %s?", nearest)
 		}
 		return nil, errors.New(message)

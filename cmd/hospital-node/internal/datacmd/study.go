@@ -18,7 +18,6 @@ import (
 	"consilium/node/service"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
-	"consilium/testnet/studytext"
 )
 
 // This file has what `data describe` and `data check` need for --study, and the next command that each of them suggests.
@@ -84,7 +83,7 @@ func describeForStudy(ctx context.Context, a *cli.App, f *dataDescribeFlags) (*d
 	if task := s.ModelTask(); task != nil {
 		m = task.Mapping(m)
 	}
-	m.Options.Training = outcome.TrainingOf(studytext.InOrder(s.Analysis), used)
+	m.Options.Training = outcome.TrainingOf(study.QuestionsInOrder(s.Analysis), used)
 	draft, err := table.Describe(ctx, m, d)
 	if err != nil {
 		return nil, cli.BadInput(err)

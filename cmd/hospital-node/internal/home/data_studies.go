@@ -9,7 +9,6 @@ import (
 	"consilium/node"
 	"consilium/node/identity"
 	"consilium/node/record"
-	"consilium/node/record/outline"
 	"consilium/node/roster/removal"
 	"consilium/node/service"
 	"consilium/node/store/studyfiles"
@@ -35,7 +34,7 @@ func readStudies(ctx context.Context, dir string, abandon []string) ([]*recorded
 	if err != nil {
 		return nil, &InputError{err}
 	}
-	events, err := outline.Record(dir)
+	events, err := record.Outline(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}

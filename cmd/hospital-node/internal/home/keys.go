@@ -8,17 +8,17 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/roster"
 )
 
 // OpenKeyRequest returns this hospital's consent to a key, or nil if there is none or it has ended, and the node's last report.
-func OpenKeyRequest(dir string, r *roster.Roster) (*keyrequest.Request, keyrequest.Progress, error) {
-	progress, err := keyrequest.ReadProgress(dir, r.Hash().String())
+func OpenKeyRequest(dir string, r *roster.Roster) (*invitation.KeyRequest, invitation.KeyProgress, error) {
+	progress, err := invitation.ReadKeyProgress(dir, r.Hash().String())
 	if err != nil {
 		return nil, progress, &InputError{err}
 	}
-	request, err := keyrequest.Read(dir, r.Hash().String())
+	request, err := invitation.ReadKeyRequest(dir, r.Hash().String())
 	if err != nil {
 		return nil, progress, &InputError{err}
 	}
@@ -30,7 +30,7 @@ func OpenKeyRequest(dir string, r *roster.Roster) (*keyrequest.Request, keyreque
 }
 
 // RequestKey records this hospital's consent, unless it stands already. first means that no other member is known to propose a key.
-func RequestKey(dir string, r *roster.Roster, terms keyrequest.Terms) (request *keyrequest.Request, first bool, err error) {
+func RequestKey(dir string, r *roster.Roster, terms invitation.Terms) (request *invitation.KeyRequest, first bool, err error) {
 	request, progress, err := OpenKeyRequest(dir, r)
 	if err != nil {
 		return nil, false, err
@@ -46,18 +46,18 @@ func RequestKey(dir string, r *roster.Roster, terms keyrequest.Terms) (request *
 			DescribeProposers(progress, theirs), terms, theirs.Command())}
 	}
 
-	request = keyrequest.New(r.Hash().String(), terms)
+	request = invitation.NewKeyRequest(r.Hash().String(), terms)
 	return request, first, request.Write(dir)
 }
 
 // DescribeProposers names all members that ask for these terms, since a node cannot know which of them was the first.
-func DescribeProposers(p keyrequest.Progress, terms keyrequest.Terms) string {
+func DescribeProposers(p invitation.KeyProgress, terms invitation.Terms) string {
 	names := slices.DeleteFunc(slices.Sorted(maps.Keys(p.Proposals)), func(name string) bool { return p.Proposals[name] != terms })
 	return fmt.Sprintf("%s %s %s", words.And(names), words.Plural(len(names), "proposes", "propose"), terms)
 }
 
 // CancelKey withdraws this hospital's request for a key, or rejects those of the others. It returns the withdrawn request.
-func CancelKey(dir string, r *roster.Roster) (*keyrequest.Request, error) {
+func CancelKey(dir string, r *roster.Roster) (*invitation.KeyRequest, error) {
 	request, progress, err := OpenKeyRequest(dir, r)
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func CancelKey(dir string, r *roster.Roster) (*keyrequest.Request, error) {
 	}
 
 	// Rejecting another member's proposal is done by a request of one's own that is withdrawn from the start.
-	request = cmp.Or(request, keyrequest.New(r.Hash().String(), keyrequest.Terms{}))
+	request = cmp.Or(request, invitation.NewKeyRequest(r.Hash().String(), invitation.Terms{}))
 	request.Withdrawn = "it was cancelled"
 	return request, request.Write(dir)
 }

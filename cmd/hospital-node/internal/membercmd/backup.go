@@ -16,13 +16,13 @@ import (
 	"consilium/node"
 	"consilium/node/backup"
 	"consilium/node/identity"
-	"consilium/node/invitation/wishes"
+	"consilium/node/invitation"
 	"consilium/node/migrate"
 	"consilium/node/roster"
 	"consilium/node/store"
 	"consilium/node/store/studyfiles"
-	"consilium/node/study/withdrawal"
-	"consilium/node/tables/snapshot"
+	"consilium/node/study/catalogue"
+	"consilium/node/tables"
 )
 
 type backupFlags struct {
@@ -40,7 +40,7 @@ type backupReport struct {
 	Mounts   []string `json:"mounts,omitempty"`   // in the working folders of programs, which are left out
 
 	// These are of a restore.
-	wishes.Report
+	invitation.WishesReport
 	Approved []string `json:"approved,omitempty"` // the hashes of the open studies that the home has approved
 }
 
@@ -208,13 +208,13 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 	}
 
 	a.Printf("%s is back, as of %s: %s.\n", r.Of.Hospital, r.Of.Time.Local().Format("2 January 2006, 15:04"), words.Count(r.Files, "file"))
-	if current, found := snapshot.Current(f.home); found {
-		a.Printf("Its table is %s. Patients who have opted out since then are in it again.\n", snapshot.Describe(current))
+	if current, found := tables.Latest(f.home); found {
+		a.Printf("Its table is %s. Patients who have opted out since then are in it again.\n", tables.Describe(current))
 	}
 	a.Printf("Before you start the node, repeat any later imports (`data add`), changes of rules (policy.toml) and deletions\n" +
 		"(`data remove`). Once it runs, repeat any later `study delete`.\n")
 	printRevivedAccess(a, f.home)
-	if r.Report, err = wishes.ReadReport(f.home); err != nil {
+	if r.Report, err = invitation.ReadWishesReport(f.home); err != nil {
 		return nil, err
 	}
 	r.Approved = printApprovals(a, f.home)
@@ -244,7 +244,7 @@ func printRevivedAccess(a *cli.App, dir string) {
 
 // printApprovals lists the studies that the node will take part in without asking, and returns their hashes.
 func printApprovals(a *cli.App, dir string) (hashes []string) {
-	studies, err := withdrawal.Approvals(dir)
+	studies, err := catalogue.OpenApprovals(dir)
 	if err != nil { // the home is restored all the same
 		a.Printf("Its approvals of open studies cannot be listed: %v\n", err)
 	}
@@ -266,7 +266,7 @@ func printApprovals(a *cli.App, dir string) (hashes []string) {
 }
 
 // printWishes names each invitation and removal that the backup had.
-func printWishes(a *cli.App, dir string, r wishes.Report) {
+func printWishes(a *cli.App, dir string, r invitation.WishesReport) {
 	if !r.Dropped.IsEmpty() {
 		a.Printf("These changes of members are dropped, since they may have been taken back or completed after the backup. Let the node\n" +
 			"catch up, look at `status`, and repeat those that you still want:\n")

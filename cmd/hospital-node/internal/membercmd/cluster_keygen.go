@@ -20,7 +20,6 @@ import (
 	"consilium/node"
 	"consilium/node/ceremony"
 	"consilium/node/invitation"
-	"consilium/node/invitation/keyrequest"
 	"consilium/node/mpc"
 	"consilium/node/roster"
 	"consilium/node/store"
@@ -45,7 +44,7 @@ type keygenReport struct {
 	Key    keyReport `json:"key"`
 	Share  string    `json:"share"`  // file, secret; empty at a member that holds none
 	Record string    `json:"record"` // file: what was signed; likewise
-	keyrequest.Cost
+	invitation.KeyCost
 
 	members int
 }
@@ -293,7 +292,7 @@ func runCeremony(ctx context.Context, a *cli.App, f *keygenFlags, mesh *mpc.Mesh
 	if err := writeRoster(f.out, next); err != nil {
 		return nil, err
 	}
-	return reportKey(f, next, keyrequest.Cost{
+	return reportKey(f, next, invitation.KeyCost{
 		Candidates:    made.Result.Products,
 		Tested:        made.Result.Tested,
 		Attempts:      made.Attempts,
@@ -355,7 +354,7 @@ func (p *keygenProgress) printSearch() {
 	}
 	p.told = p.last.Products
 	p.app.Statusf("%d candidates sieved and multiplied, %d tested; %s", p.last.Products, p.last.Tested,
-		keyrequest.NewSearch(p.last.Products, done, time.Since(p.since), p.last.ExpectedProducts))
+		invitation.NewKeySearch(p.last.Products, done, time.Since(p.since), p.last.ExpectedProducts))
 }
 
 // watch prints how far the ceremony is, and for which hospitals it waits.

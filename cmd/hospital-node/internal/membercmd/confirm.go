@@ -13,7 +13,6 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
 	"consilium/node/invitation"
-	"consilium/node/invitation/wishes"
 	"consilium/node/roster"
 	"consilium/node/study"
 	"consilium/node/study/noticelog"
@@ -310,7 +309,7 @@ func cancelRemoval(a *cli.App, dir, name string) (*removeReport, error) {
 
 	a.Printf("The removal is taken back, and %s stays a member. If you have read out its code, tell the others not to type it.\n"+
 		"Should one of them have signed it already, the removal returns in `hospital-node status`, and has to be completed.\n", name)
-	if s, err := home.Membership(dir); err == nil && !wishes.Of(s).IsEmpty() {
+	if s, err := home.Membership(dir); err == nil && !invitation.WishesOf(s).IsEmpty() {
 		a.Printf("The rest of the change gets a new code, once enough members have answered this node that they have not signed.\n")
 	}
 	return &removeReport{Name: name, Member: true, Cancelled: true}, nil

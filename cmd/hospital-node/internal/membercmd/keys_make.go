@@ -18,7 +18,6 @@ import (
 	"consilium/node/ceremony"
 	"consilium/node/identity"
 	"consilium/node/invitation"
-	"consilium/node/invitation/keyrequest"
 	"consilium/node/roster"
 	"consilium/node/service"
 	"consilium/node/store"
@@ -75,7 +74,7 @@ func makeKeyByNode(ctx context.Context, a *cli.App, f *keygenFlags, r *roster.Ro
 		a.Progressf("--listen has no effect: the running node makes the key at its own addresses.")
 	}
 
-	terms := keyrequest.Terms{Bits: f.bits, Insecure: f.insecure}
+	terms := invitation.Terms{Bits: f.bits, Insecure: f.insecure}
 	request, first, err := home.RequestKey(f.home, r, terms)
 	if err != nil {
 		return nil, err
@@ -85,7 +84,7 @@ func makeKeyByNode(ctx context.Context, a *cli.App, f *keygenFlags, r *roster.Ro
 		if err != nil {
 			return nil, err
 		}
-		size := keyrequest.Terms{Bits: terms.Bits} // reportKey warns of a test key
+		size := invitation.Terms{Bits: terms.Bits} // reportKey warns of a test key
 		instructf(a, "Proposed %s%s. Every other hospital agrees with:\nhospital-node confirm %s\n", size, replacementNote(r),
 			strings.ReplaceAll(code, " ", "-"))
 	}
@@ -102,7 +101,7 @@ func makeKeyByNode(ctx context.Context, a *cli.App, f *keygenFlags, r *roster.Ro
 		return nil, err
 	}
 
-	progress, err := keyrequest.ReadProgress(f.home, request.Roster)
+	progress, err := invitation.ReadKeyProgress(f.home, request.Roster)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +118,7 @@ func instructf(a *cli.App, format string, args ...any) {
 }
 
 // keyCode returns the code with which members confirm a proposed key. It covers the roster and the key's terms.
-func keyCode(r *roster.Roster, terms keyrequest.Terms) (string, error) {
+func keyCode(r *roster.Roster, terms invitation.Terms) (string, error) {
 	return invitation.Code(terms.Digest(r.Hash().String()))
 }
 
@@ -135,7 +134,7 @@ type keyWatch struct {
 	app     *cli.App
 	home    string
 	roster  *roster.Roster // under which the key is made
-	request *keyrequest.Request
+	request *invitation.KeyRequest
 	timeout time.Duration // 0: none
 	begun   time.Time
 
@@ -170,7 +169,7 @@ func (w *keyWatch) follow(ctx context.Context) (*roster.Roster, error) {
 
 // check shows the node's progress, and returns an error if the request has ended or has to be given up.
 func (w *keyWatch) check() error {
-	p, err := keyrequest.ReadProgress(w.home, w.request.Roster)
+	p, err := invitation.ReadKeyProgress(w.home, w.request.Roster)
 	if err != nil {
 		return err
 	}
@@ -179,7 +178,7 @@ func (w *keyWatch) check() error {
 		return err
 	}
 
-	if latest, err := keyrequest.Read(w.home, w.request.Roster); err != nil || latest == nil || latest.ID != w.request.ID {
+	if latest, err := invitation.ReadKeyRequest(w.home, w.request.Roster); err != nil || latest == nil || latest.ID != w.request.ID {
 		return cmp.Or(err, errors.New("another command at this hospital has replaced the request for a key"))
 	}
 
@@ -259,7 +258,7 @@ func cancelKey(ctx context.Context, a *cli.App, dir string) error {
 	}
 
 	AwaitNode(ctx, dir, nodeAnswersIn, func() bool {
-		p, err := keyrequest.ReadProgress(dir, request.Roster)
+		p, err := invitation.ReadKeyProgress(dir, request.Roster)
 		return err != nil || p.Request == request.ID && p.Failure != nil
 	})
 	a.Printf("Cancelled. %s.\n", describeFailedRequest(dir, r))
@@ -269,18 +268,18 @@ func cancelKey(ctx context.Context, a *cli.App, dir string) error {
 // proposedKey returns the terms of the key that other members propose under a code, with a sentence that names these members, or nil.
 // wait says that the code can mean nothing but a key: then proposedKey gives a proposal a moment to arrive, and a code that matches
 // none of the proposals is an error.
-func proposedKey(ctx context.Context, dir string, r *roster.Roster, code string, wait bool) (proposal string, terms *keyrequest.Terms,
+func proposedKey(ctx context.Context, dir string, r *roster.Roster, code string, wait bool) (proposal string, terms *invitation.Terms,
 	err error) {
-	var p keyrequest.Progress
+	var p invitation.KeyProgress
 	AwaitNode(ctx, dir, proposalComesIn, func() bool {
-		p, err = keyrequest.ReadProgress(dir, r.Hash().String())
+		p, err = invitation.ReadKeyProgress(dir, r.Hash().String())
 		return err != nil || len(p.Proposals) > 0 || !wait
 	})
 	if err != nil {
 		return "", nil, cli.BadInput(err)
 	}
 
-	var tried []keyrequest.Terms // a code is expensive on purpose
+	var tried []invitation.Terms // a code is expensive on purpose
 	for _, by := range cli.SortedKeys(p.Proposals) {
 		terms := p.Proposals[by]
 		if slices.Contains(tried, terms) {
@@ -300,7 +299,7 @@ func proposedKey(ctx context.Context, dir string, r *roster.Roster, code string,
 }
 
 // confirmKey asks the person, and consents to a key that another member proposes.
-func confirmKey(a *cli.App, dir string, r *roster.Roster, proposal string, terms keyrequest.Terms) (*confirmReport, error) {
+func confirmKey(a *cli.App, dir string, r *roster.Roster, proposal string, terms invitation.Terms) (*confirmReport, error) {
 	if holders := describeHolders(r); holders != "" {
 		instructf(a, "A Paillier key is proposed. %s", holders)
 	}
@@ -342,7 +341,7 @@ func showKeyCode(a *cli.App, dir string, r *roster.Roster) (*codeReport, error) 
 }
 
 // reportKey describes the key of a roster that a ceremony has produced.
-func reportKey(f *keygenFlags, next *roster.Roster, cost keyrequest.Cost) (*keygenReport, error) {
+func reportKey(f *keygenFlags, next *roster.Roster, cost invitation.KeyCost) (*keygenReport, error) {
 	key, err := next.PaillierKey()
 	if err != nil {
 		return nil, err

@@ -15,7 +15,6 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/localfit"
-	"consilium/model/na"
 	"consilium/model/outofrange"
 	"consilium/model/table"
 	"consilium/model/validation"
@@ -247,7 +246,7 @@ func (r *predictReport) fill(patients *newPatients, outside []bool, p trainer.Pr
 
 	columns = append(columns, bounds...)
 	patients.withhold(columns, outside)
-	r.Predicted = len(p.Values) - na.Count(p.Values, math.IsNaN)
+	r.Predicted = len(p.Values) - table.CountValues(p.Values, math.IsNaN)
 
 	layout := patients.layout
 	listed := make([][]analysis.Number, len(columns))

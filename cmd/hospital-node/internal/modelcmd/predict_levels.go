@@ -7,7 +7,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
 	"consilium/model/table"
 )
@@ -55,7 +54,7 @@ func (p *newPatients) receivingWarnings(n *fitted.Network) (warnings []string) {
 			continue
 		}
 
-		rows := na.Count(p.Columns[v.Name], func(x float64) bool { return hasLevel(v, x, receiving) })
+		rows := table.CountValues(p.Columns[v.Name], func(x float64) bool { return hasLevel(v, x, receiving) })
 		warnings = append(warnings, fmt.Sprintf("The predictions of %s with %s = %s also rest on the study's patients with %s, which too few "+
 			"hospitals or patients had. They are biased if those patients were many, and differed in their outcome.",
 			words.Count(rows, "row"), v.Name, words.Or(receiving), words.Or(joined)))

@@ -11,8 +11,8 @@ import (
 	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/internal/base/words"
 	"consilium/model/table"
+	"consilium/node/tables"
 	"consilium/node/tables/mappings"
-	"consilium/node/tables/snapshot"
 )
 
 // load reads the file of the new patients for a model with some inputs, and names the mapping that applies to it.
@@ -21,7 +21,7 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 		return nil, nil, errors.New("--mapping needs the name of a file with rows, and neither - nor a second mapping")
 	}
 
-	last := snapshot.Last(f.home)
+	last := tables.LastImport(f.home)
 	if f.patients == cli.StdinName {
 		return f.loadFromStdin(a, last)
 	}

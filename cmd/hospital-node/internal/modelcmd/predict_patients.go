@@ -10,7 +10,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -61,7 +60,7 @@ func (p *newPatients) anyInput(t *table.Table, row int, is func(float64) bool) b
 // accepts missing values has scored an invalid one as missing, although it may be the most extreme of all.
 func (p *newPatients) withhold(columns []table.NewColumn, outside []bool) {
 	for row := range p.Rows {
-		if p.anyInput(p.Table, row, na.IsInvalid) && !p.unaffected[row] || outside != nil && outside[row] {
+		if p.anyInput(p.Table, row, table.IsInvalid) && !p.unaffected[row] || outside != nil && outside[row] {
 			for _, c := range columns {
 				c.Values[row] = math.NaN()
 			}
@@ -77,7 +76,7 @@ func (p *newPatients) clippedColumn(predictions []float64) table.NewColumn {
 // isClipped reports whether one of a row's inputs was out of range, and has a value now. It needs --clip.
 func (p *newPatients) isClipped(row int) bool {
 	return slices.ContainsFunc(p.inputs, func(v table.Variable) bool {
-		return na.IsOutOfRange(p.unclipped.Columns[v.Name][row]) && !na.IsGap(p.Columns[v.Name][row])
+		return table.IsOutOfRange(p.unclipped.Columns[v.Name][row]) && !table.IsGap(p.Columns[v.Name][row])
 	})
 }
 
@@ -105,7 +104,7 @@ func (p *newPatients) forPopulation() *table.Table {
 		column := slices.Clone(t.Columns[v.Name])
 		middle := (v.Range[0] + v.Range[1]) / 2
 		for row, x := range p.unclipped.Columns[v.Name] {
-			if na.IsOutOfRange(x) {
+			if table.IsOutOfRange(x) {
 				column[row] = math.Copysign(math.MaxFloat32, column[row]-middle)
 			}
 		}
@@ -121,19 +120,19 @@ func (p *newPatients) describeReading(predictions []float64) string {
 	lines := []string{strings.TrimSuffix(report.Text(false), "\n")}
 
 	if causes := p.causes(func(row int) bool { return math.IsNaN(predictions[row]) }); causes != nil {
-		lines = append(lines, "left out "+na.Describe(causes))
+		lines = append(lines, "left out "+table.DescribeCauses(causes))
 	}
 	if causes := p.causes(func(row int) bool { return !math.IsNaN(predictions[row]) }); causes != nil {
-		lines = append(lines, "scored   although "+na.Describe(causes))
+		lines = append(lines, "scored   although "+table.DescribeCauses(causes))
 	}
 	return strings.Join(lines, "\n")
 }
 
 // causes counts the inputs that some rows lack.
-func (p *newPatients) causes(in func(row int) bool) (all []na.Cause) {
+func (p *newPatients) causes(in func(row int) bool) (all []table.MissingCause) {
 	some := p.Select(in)
 	for _, v := range p.inputs {
-		all = append(all, na.Causes(v.Name, some.Columns[v.Name])...)
+		all = append(all, table.MissingCauses(v.Name, some.Columns[v.Name])...)
 	}
 	return all
 }
@@ -147,7 +146,7 @@ func (p *newPatients) joinedWarnings(joined map[string][]string) (warnings []str
 		}
 
 		isJoined := func(x float64) bool { return !math.IsNaN(x) && slices.Contains(levels, v.Levels[int(x)]) }
-		if rows := na.Count(p.Columns[v.Name], isJoined); rows > 0 {
+		if rows := table.CountValues(p.Columns[v.Name], isJoined); rows > 0 {
 			warnings = append(warnings, fmt.Sprintf("There is no prediction for %s with %s = %s, because the study had too few such patients.",
 				words.Count(rows, "row"), v.Name, words.Or(levels)))
 		}
@@ -159,7 +158,7 @@ func (p *newPatients) joinedWarnings(joined map[string][]string) (warnings []str
 func (p *newPatients) rangeWarnings(predictions []float64) (warnings []string) {
 	var withheld, clipped int
 	for row, x := range predictions {
-		if p.anyInput(p.Table, row, na.IsOutOfRange) && !p.unaffected[row] {
+		if p.anyInput(p.Table, row, table.IsOutOfRange) && !p.unaffected[row] {
 			withheld++
 		} else if p.unclipped != nil && !math.IsNaN(x) && p.isClipped(row) {
 			clipped++

@@ -4,7 +4,6 @@ import (
 	"math"
 	"slices"
 
-	"consilium/model/na"
 	"consilium/model/table"
 	"consilium/node/trainer"
 )
@@ -27,7 +26,7 @@ func (p *newPatients) newProbe() *probe {
 	variants.Files = p.Files
 
 	for row := range p.Rows {
-		invalid := slices.DeleteFunc(slices.Clone(p.inputs), func(v table.Variable) bool { return !na.IsInvalid(p.Columns[v.Name][row]) })
+		invalid := slices.DeleteFunc(slices.Clone(p.inputs), func(v table.Variable) bool { return !table.IsInvalid(p.Columns[v.Name][row]) })
 		hasNoTrial := func(v table.Variable) bool { return v.File != nil || v.Identifier }
 		if len(invalid) == 0 || slices.ContainsFunc(invalid, hasNoTrial) {
 			continue

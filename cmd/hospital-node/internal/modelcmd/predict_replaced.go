@@ -9,10 +9,8 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/nnetcall"
 	"consilium/model/outofrange"
-	"consilium/model/reading"
 	"consilium/model/table"
 )
 
@@ -22,7 +20,7 @@ import (
 func (p *newPatients) readTolerantly(data []byte, m table.Mapping, model *fitted.Model) (err error) {
 	population, _ := formula.Parse(model.Population) // without one, it has no names
 	m.Options.Clip = p.unclipped != nil
-	m.Options.Tolerance = &reading.Tolerance{Selecting: population.Names(), Predicts: true}
+	m.Options.Tolerance = &table.Tolerance{Selecting: population.Names(), Predicts: true}
 	if p.Table, p.report, p.layout, err = table.ReadWithLayout(data, &m, model.Dictionary); err != nil {
 		return err
 	}
@@ -31,7 +29,7 @@ func (p *newPatients) readTolerantly(data []byte, m table.Mapping, model *fitted
 	for _, v := range p.inputs {
 		marks := make([]bool, p.Rows)
 		for row, fate := range p.Replaced[v.Name] {
-			marks[row] = fate != reading.Valid
+			marks[row] = fate != table.Valid
 		}
 		for row, x := range p.Columns[v.Name] {
 			if v.Levels != nil && !math.IsNaN(x) && slices.Contains(model.Network.Joined[v.Name], v.Levels[int(x)]) {
@@ -91,7 +89,9 @@ func (p *newPatients) isReplaced(row int) bool {
 
 // describeReplaced counts the predictions of such rows, in all and for each input. It returns "" if there are none.
 func (p *newPatients) describeReplaced(predictions []float64) string {
-	countMarks := func(c table.NewColumn) int { return na.Count(c.Values, func(x float64) bool { return x == 1 }) }
+	countMarks := func(c table.NewColumn) int {
+		return table.CountValues(c.Values, func(x float64) bool { return x == 1 })
+	}
 	if p.replaced == nil {
 		return ""
 	}
@@ -125,7 +125,7 @@ func (p *newPatients) describeReplaced(predictions []float64) string {
 		text += fmt.Sprintf(" Check whether the file has another unit, language or column for %s.", words.And(suspects))
 	}
 	for _, v := range p.inputs {
-		if slices.Contains(p.Replaced[v.Name], reading.Miscoded) {
+		if slices.Contains(p.Replaced[v.Name], table.Miscoded) {
 			text += fmt.Sprintf(" The file seems to code %s otherwise than %s, which would make the unmarked predictions wrong, too.",
 				v.Name, words.And(v.Levels))
 		}

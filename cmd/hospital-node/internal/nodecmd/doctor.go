@@ -29,7 +29,6 @@ import (
 	"consilium/node/roster/removal"
 	"consilium/node/tables"
 	"consilium/node/tables/mappings"
-	"consilium/node/tables/snapshot"
 )
 
 type doctorFlags struct {
@@ -201,9 +200,9 @@ func withoutTable(home string) string {
 
 // examineTable names the version of the table that future studies read, and notes if it is out of date or missing.
 func (r *doctorReport) examineTable(ctx context.Context, home string) {
-	if t, found := snapshot.Current(home); found {
-		r.Table = snapshot.Describe(t)
-		if stale := snapshot.Stale(ctx, home, t); stale != "" {
+	if t, found := tables.Latest(home); found {
+		r.Table = tables.Describe(t)
+		if stale := tables.Stale(ctx, home, t); stale != "" {
 			r.Notes = append(r.Notes, stale)
 		}
 		return
@@ -238,7 +237,7 @@ func (r *doctorReport) examinePolicy(home string) error {
 
 // examineRefusedVariables notes the names that the current table lacks, since a misspelt one refuses nothing.
 func (r *doctorReport) examineRefusedVariables(home string, refused []string) {
-	current, found := snapshot.Current(home)
+	current, found := tables.Latest(home)
 	if !found || len(refused) == 0 {
 		return
 	}

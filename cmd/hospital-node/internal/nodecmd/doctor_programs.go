@@ -10,7 +10,7 @@ import (
 	"consilium/node/roster"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
-	"consilium/node/trainer/readiness"
+	"consilium/node/trainer"
 	"consilium/node/trainer/reads"
 	"consilium/protocol"
 )
@@ -20,7 +20,7 @@ func (r *doctorReport) examinePrograms(home string, settings node.Settings, memb
 	if settings.Program == "" {
 		return
 	}
-	r.addObstacles(readiness.Check(settings.Program, nil))
+	r.addObstacles(trainer.CheckReadiness(settings.Program, nil))
 
 	book, err := noticelog.Read(home, members.Settled())
 	if err != nil { // the node reports damaged notices
@@ -53,7 +53,7 @@ func (r *doctorReport) examineFolder(study *proposal.Study, site reads.Site, fol
 	if study.State() == proposal.Running { // its copy takes up the room, and the node reports if that has not fitted
 		program = ""
 	}
-	r.addObstacles(readiness.Check(program, found))
+	r.addObstacles(trainer.CheckReadiness(program, found))
 }
 
 // addObstacles adds notes, which leave the exit code alone: a hospital may never train, and a study that is held up is a problem anyway.

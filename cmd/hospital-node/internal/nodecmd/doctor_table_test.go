@@ -12,7 +12,7 @@ import (
 	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/internal/test/require"
 	"consilium/node"
-	"consilium/node/tables/snapshot"
+	"consilium/node/tables"
 )
 
 // tableHome is a home whose configured table is export.csv.
@@ -75,7 +75,7 @@ func TestOnlyAChangedExportIsNoted(t *testing.T) {
 	expectSilence("although the configured file was not imported last")
 
 	// A drafted mapping names the snapshot's copy of the rows.
-	copied, _ := snapshot.Current(h.dir)
+	copied, _ := tables.Latest(h.dir)
 	h.write("draft.toml", fmt.Sprintf("file = %q\n", copied.Rows()))
 	h.addData("draft.toml")
 	h.export("march.csv", 54)
@@ -83,11 +83,11 @@ func TestOnlyAChangedExportIsNoted(t *testing.T) {
 	h.addData("march.csv")
 	expectSilence("after the import")
 
-	old, _ := snapshot.Current(h.dir)
-	want := snapshot.Describe(old) + old.Origin()
+	old, _ := tables.Latest(h.dir)
+	want := tables.Describe(old) + old.Origin()
 	old.Cut.Rows = 0
 	old.Cut.Source = ""
-	if got := snapshot.Describe(old) + old.Origin(); got != want {
+	if got := tables.Describe(old) + old.Origin(); got != want {
 		t.Errorf("a snapshot of 0.10.0 is %q, want %q", got, want)
 	}
 
@@ -105,7 +105,7 @@ func TestDoctorNotesAMissingTable(t *testing.T) {
 	h.expectNotes("export.csv is missing")
 
 	h.addData("moved.csv")
-	current, _ := snapshot.Current(h.dir)
+	current, _ := tables.Latest(h.dir)
 	require.NoError(t, current.Remove(h.dir, "Office"))
 	h.expectNotes("snapshot has been removed", "data add")
 }

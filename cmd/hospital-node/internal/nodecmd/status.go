@@ -16,10 +16,10 @@ import (
 	"consilium/cmd/hospital-node/internal/membercmd"
 	"consilium/internal/base/words"
 	"consilium/node"
-	"consilium/node/invitation/keyrequest"
+	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/node/roster/removal"
-	"consilium/node/store/evidence"
+	"consilium/node/store"
 )
 
 // statusReport says what a hospital does and waits for.
@@ -123,13 +123,13 @@ func showStatus(ctx context.Context, a *cli.App, dir string) (*statusReport, err
 	// Just after a change of roster, the status may still be that of the epoch before, whose members do not fit the tables.
 	if r, err := home.Roster(dir); err == nil && s.Running && r.Epoch == s.Epoch {
 		a.Printf("\n%s\n%s\n", memberTable(r, s), peerTable(r, s))
-		if progress, err := keyrequest.ReadProgress(dir, r.Hash().String()); err == nil && progress.Line != "" {
+		if progress, err := invitation.ReadKeyProgress(dir, r.Hash().String()); err == nil && progress.Line != "" {
 			key = progress.Line
 			a.Printf("%s\n", key)
 		}
 	}
 
-	problems := evidence.Warnings(dir) // these outlast the node
+	problems := store.EvidenceWarnings(dir) // these outlast the node
 	if s.Running {
 		problems = problemsOf(s)
 	}

@@ -19,7 +19,6 @@ import (
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/node/trainer/packcheck"
-	"consilium/node/trainer/programcheck"
 	"consilium/node/trainer/scriptpack"
 	"consilium/testnet"
 )
@@ -224,7 +223,7 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	a.Printf("%s has the program and its model. To use it, add this to a study in the same folder:\n\n  [program]\n  file = %q\n",
 		f.Out, filepath.Base(f.Out))
 	for _, warning := range r.Warnings {
-		if !strings.HasPrefix(warning, programcheck.Note) {
+		if !strings.HasPrefix(warning, trainer.NoteFinding) {
 			warning = "Warning: " + warning
 		}
 		a.Printf("\n%s\n", warning)
@@ -293,7 +292,7 @@ func (r *CheckReport) advise(a *cli.App, b *trainer.Bundle) {
 
 // programWarnings returns what consilium.fit has found in its own checks, and what the packed program shows.
 func programWarnings(b *trainer.Bundle) []string {
-	warnings := programcheck.Sentences(b.Faults)
+	warnings := trainer.FindingSentences(b.Faults)
 	if !b.Fit() && slices.ContainsFunc(b.Tensors, func(t trainer.Tensor) bool { return strings.HasSuffix(t.Name, "running_var") }) {
 		warnings = append(warnings, "The model has BatchNorm, which learns worse than GroupNorm where the hospitals' patients differ.")
 	}

@@ -19,7 +19,6 @@ import (
 	"consilium/node/policy"
 	"consilium/node/study"
 	"consilium/node/trainer"
-	"consilium/node/trainer/programcheck"
 	"consilium/node/trainer/reads"
 )
 
@@ -66,13 +65,13 @@ func checkStudyProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*studyCh
 	r := &studyCheckReport{Study: j.Study.Name, Warnings: []string{}}
 	var remarks []string
 	for _, fault := range b.Faults {
-		text := programcheck.Sentence(fault)
-		if strings.HasPrefix(text, programcheck.Note) {
+		text := trainer.FindingSentence(fault)
+		if strings.HasPrefix(text, trainer.NoteFinding) {
 			continue
 		}
-		isKnown := slices.Contains(programcheck.Sentences(plan.Faults), text) || programcheck.IsInconclusive(text) && plan.Privacy == nil
-		if plan.Privacy != nil && programcheck.MixesPatients(fault) {
-			text += " " + programcheck.VoidsEpsilon
+		isKnown := slices.Contains(trainer.FindingSentences(plan.Faults), text) || trainer.IsInconclusive(text) && plan.Privacy == nil
+		if plan.Privacy != nil && trainer.MixesPatients(fault) {
+			text += " " + trainer.VoidsEpsilon
 		}
 		r.Warnings = append(r.Warnings, text)
 		if !isKnown {

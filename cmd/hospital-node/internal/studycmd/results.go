@@ -20,10 +20,9 @@ import (
 	"consilium/model/curve"
 	"consilium/model/localfit"
 	"consilium/model/outofrange"
+	"consilium/model/report"
 	"consilium/model/table"
-	"consilium/model/verdict"
 	"consilium/node/results"
-	"consilium/node/results/modeluse"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
@@ -167,7 +166,7 @@ func (r *resultsReport) answersText(answers []printedAnswer, isVerbose bool) str
 			benefit = r.Training[at].Benefit()
 		}
 		own := localfit.Annotate(a.Text, "Only for this hospital: the model may not fit your patients.", findings)
-		text = strings.Replace(text, a.Text, verdict.Lead(own, a.Answer, benefit, isVerbose), 1)
+		text = strings.Replace(text, a.Text, report.Lead(own, a.Answer, benefit, isVerbose), 1)
 		findings = nil
 	}
 	return text
@@ -187,8 +186,8 @@ func awaitTraining(ctx context.Context, a *cli.App, client *service.Client, l *s
 
 // adviseOnModel says how to use the model in a folder of results, if it has one.
 func adviseOnModel(a *cli.App, home, folder, hash string) {
-	a.Printf("%s", modeluse.ScriptFiles(home, folder))
-	if advice := modeluse.InPython(folder); advice != "" {
+	a.Printf("%s", results.ScriptFiles(home, folder))
+	if advice := results.UsedInPython(folder); advice != "" {
 		a.Printf("%s\n", advice)
 	} else if hasModel(folder) {
 		a.Printf("To predict for the patients in new.csv:\n  hospital-node predict new.csv --home %s --study %.12s\n", words.Shell(home), hash)

@@ -9,7 +9,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node/service"
 	"consilium/node/store"
-	"consilium/node/study/withdrawal"
+	"consilium/node/study/catalogue"
 )
 
 // refuseStudy serves both `study reject` and `study stop`, which send the same answer: a reply without approval.
@@ -53,7 +53,7 @@ func refuseStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repor
 
 // recordWithdrawal is refuseStudy in a restored home whose node is off.
 func recordWithdrawal(a *cli.App, f *Flags, name string) (*Report, error) {
-	study, err := withdrawal.Add(f.Home, name, cmp.Or(f.As, cli.PersonName()), f.reason)
+	study, err := catalogue.Withdraw(f.Home, name, cmp.Or(f.As, cli.PersonName()), f.reason)
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}

@@ -15,7 +15,6 @@ import (
 	"consilium/model/curve"
 	"consilium/node/health"
 	"consilium/node/results"
-	"consilium/node/results/modeluse"
 	"consilium/node/service"
 )
 
@@ -183,7 +182,7 @@ func printScriptFiles(a *cli.App, home string, l *service.Listed) {
 	if a.Remote || l.Results == "" {
 		return
 	}
-	if text := modeluse.ScriptFiles(home, resultsIn(home, l)); text != "" {
+	if text := results.ScriptFiles(home, resultsIn(home, l)); text != "" {
 		a.Progressf("%s", strings.TrimSuffix(text, "\n"))
 	}
 }

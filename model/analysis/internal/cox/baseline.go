@@ -7,7 +7,6 @@ import (
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/analysis/internal/period"
 	"consilium/model/analysis/internal/survival"
 	"consilium/model/analysis/result"
 	"consilium/model/fitted"
@@ -185,7 +184,7 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 		b.Competing = p.competing
 	}
 
-	if last.Timing.Reach == period.BeyondFollowUp {
+	if last.Timing.Reach == result.BeyondFollowUp {
 		end := 0.
 		if len(all) > 1 {
 			end = all[len(all)-2].Time

@@ -11,7 +11,6 @@ import (
 	"consilium/model/analysis/internal/num"
 	"consilium/model/disclosure"
 	"consilium/model/formula"
-	"consilium/model/na"
 	"consilium/model/table"
 )
 
@@ -409,7 +408,7 @@ func (g Group) Members(rows *table.Table) []byte {
 			cells = binary.BigEndian.AppendUint64(nil, rows.Patients[row])
 		}
 		if g.Number != nil {
-			cells = binary.BigEndian.AppendUint64(cells, na.Bits(rows.Columns[g.Number.Name][row]))
+			cells = binary.BigEndian.AppendUint64(cells, table.ValueBits(rows.Columns[g.Number.Name][row]))
 		}
 		all.Write(cells)
 	}

@@ -5,7 +5,7 @@ import (
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
-	"consilium/model/carry"
+	"consilium/model/optimiser"
 	"consilium/model/table"
 )
 
@@ -17,14 +17,14 @@ func TestACarriedGradientIsComputedOnce(t *testing.T) {
 
 	for round := 1; round <= 10; round++ {
 		weights := []float64{float64(round)}
-		part, _ := carry.Part(carry.At(state, 1), round, weights, func(at []float64) []float64 {
+		part, _ := optimiser.CarriedPart(optimiser.CarryAt(state, 1), round, weights, func(at []float64) []float64 {
 			gradients.get(rows, state, at, func() []float64 {
 				computed++
 				return nil
 			})
 			return []float64{0}
 		})
-		state = carry.Take(state, round, weights, part, []int{1})
+		state = optimiser.TakeCarried(state, round, weights, part, []int{1})
 
 		if computed != round {
 			t.Fatalf("%d gradients were computed for %d rounds", computed, round)

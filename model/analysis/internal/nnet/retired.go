@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"consilium/model/analysis/internal/rcall"
-	"consilium/model/na"
+	"consilium/model/table"
 )
 
 // A retired value of an option trains no network any longer. It is still read, because a stored study has to yield its result, and the
@@ -13,7 +13,7 @@ type retired struct{ value, replacement, gain string }
 
 var (
 	retiredLBFGS = retired{"lbfgs", carriedLBFGSName, "which keeps its curvature while a hospital is away"}
-	retiredMean  = retired{na.Mean, na.Typical, "which reveals less about the patients with a missing value"}
+	retiredMean  = retired{table.ImputeMean, table.ImputeTypical, "which reveals less about the patients with a missing value"}
 )
 
 // choose is [rcall.Options.Choice] for an option that also has a retired value, which no error offers.

@@ -6,7 +6,6 @@ import (
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/analysis/internal/period"
 	"consilium/model/analysis/result"
 	"consilium/model/table"
 )
@@ -203,7 +202,7 @@ type TimePoint struct {
 	located float64 // the share of exits whose positions are summed
 	derived bool    // see derived.go
 	isEnd   bool    // see ends.go
-	reach   period.Reach
+	reach   result.Reach
 
 	eventOffset float64 // the mean position of the events, as [Part.Offset]; NaN if it is not summed
 }

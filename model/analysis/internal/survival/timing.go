@@ -7,7 +7,7 @@ import (
 
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/num"
-	"consilium/model/analysis/internal/period"
+	"consilium/model/analysis/result"
 	"consilium/model/table"
 )
 
@@ -69,11 +69,11 @@ func (l LifeTable) describeIntervals(state engine.State, points []TimePoint) {
 
 		// The last interval ends where the search stopped or where the last patient exits, unless many exit on its last day.
 		if state[keyLate] != nil {
-			m.reach = period.Followed
+			m.reach = result.Followed
 			if i == len(intervals)-1 {
 				m.late = min(state.Scalar(keyLate), m.allExits())
 				if !v.lastPiece().isLastDay() {
-					m.reach = period.BeyondFollowUp
+					m.reach = result.BeyondFollowUp
 				}
 			}
 		}
@@ -161,8 +161,8 @@ func (m TimePoint) isUneven() bool {
 }
 
 // timing returns what is known of the times of one group's events in the interval.
-func (m TimePoint) timing(group int, step float64) period.Timing {
-	t := period.Timing{Step: step, From: m.parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
+func (m TimePoint) timing(group int, step float64) result.Timing {
+	t := result.Timing{Step: step, From: m.parts[0].From, Mean: 0.5, Uneven: m.isUneven(), Early: m.Ended[group][0], Late: m.late}
 	t.Reach = m.reach
 
 	// If the last part is a single time, the exits before it, of all groups, bound how many of this group can be censored earlier, and

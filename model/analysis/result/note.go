@@ -1,0 +1,30 @@
+package result
+
+import "strings"
+
+// This file has what programs need to know of an answer's note, so that none of them interprets its sentences.
+
+// NoteFacts accompanies the text of a note.
+type NoteFacts struct {
+	// Method lists the note's sentences that describe the method, and so are much the same in every run. JSON and the reports give the
+	// whole note, but a terminal prints these only on request, lest they hide what concerns this run.
+	Method []string
+
+	// ForetellsRefusal is set if a rehearsal's note says that the disclosure rules would or may refuse a study of the same tables.
+	ForetellsRefusal bool
+}
+
+// OnMethod returns the sentences about the method as one text.
+func (f NoteFacts) OnMethod() string { return strings.Join(f.Method, " ") }
+
+// OnRun returns a note without its sentences about the method.
+func (f NoteFacts) OnRun(note string) string {
+	for _, sentence := range f.Method {
+		before, after, _ := strings.Cut(note, sentence)
+		note = strings.TrimSuffix(before, " ") + after
+	}
+	return strings.TrimSpace(note)
+}
+
+// Untested is the sentence of a private model that has learned from all patients.
+const Untested = "No patient was held back for a test."

@@ -1,0 +1,66 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"consilium/internal/base/words"
+	"consilium/model/analysis"
+	"consilium/model/nnetcall"
+)
+
+// This file words the first lines of a network's results: how well it predicts, and whether joining has helped the reader.
+
+// Headline returns a sentence with the AUC of a network's answer. It returns "" unless test patients have given one.
+func Headline(a analysis.Answer) string {
+	auc := a.Glance["auc"]
+	tested := int(a.Glance["nobs.test"])
+	if a.Network == nil || !(auc > 0) || tested <= 0 {
+		return ""
+	}
+
+	text := fmt.Sprintf("%s with an AUC of %.2f", subject(a), auc)
+	if low, has := a.Glance["auc.conf.low"]; has {
+		text += fmt.Sprintf(" (95 %% interval %.2f to %.2f)", low, a.Glance["auc.conf.high"])
+	} else if low, has := a.Glance["auc.bound.low"]; has {
+		text += fmt.Sprintf(" (from grouped scores, so the exact AUC is between %.2f and %.2f)", low, a.Glance["auc.bound.high"])
+	}
+
+	unit := "patient"
+	if a.Rows != nil && a.Rows.Patients > 0 { // some have several
+		unit = "row"
+	}
+	return fmt.Sprintf("%s, on %s held back for testing.", text, words.Count(tested, unit))
+}
+
+// subject returns "A regression predicts died = yes".
+func subject(a analysis.Answer) string {
+	model := "A neural network"
+	if len(a.Network.Hidden) == 0 {
+		model = "A regression"
+	}
+	call, _ := nnetcall.Read(a.Question)
+	return words.Printable(model + " predicts " + cmp.Or(a.Event, call.Outcome.String()))
+}
+
+// Lead rearranges the text of a network's answer, whose first line has the figures, and whose warnings precede the call. The benefit
+// follows those warnings. If --outcome has written the call, the first line says what it predicts, and the call stays only on request.
+func Lead(text string, a analysis.Answer, benefit []string, keepsCall bool) string {
+	lines := strings.Split(text, "\n")
+	at := slices.Index(lines, a.Question)
+	if a.Network == nil || at < 1 { // it has no figures
+		return text
+	}
+	lines = slices.Insert(lines, at, benefit...)
+
+	if call, _ := nnetcall.Read(a.Question); call.IsGenerated() {
+		figures := strings.TrimPrefix(lines[0], cmp.Or(a.Title, "Result"))
+		lines[0] = cmp.Or(Headline(a), subject(a)+figures)
+		lines = slices.DeleteFunc(lines, func(line string) bool {
+			return !keepsCall && (line == a.Question || line == "The event is "+a.Event+".")
+		})
+	}
+	return strings.Join(lines, "\n")
+}

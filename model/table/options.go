@@ -1,0 +1,73 @@
+package table
+
+// This file has the options of the table reader that only this program's commands set.
+
+// Options extends a table's mapping. With the zero value a table is read as its dictionary and table.toml say.
+type Options struct {
+	// Clip replaces a value outside its variable's range by the nearer end, before other variables are computed from it.
+	Clip bool
+	// Loaded has the bytes of a pipe or a command that has been read already.
+	Loaded []byte
+	// RoundsPatients reports whether a home identifies a workbook's patients by 15 digits of their numbers. It is called only for longer
+	// numbers. If it is nil, they are rounded unless that merges patients.
+	RoundsPatients func() bool
+	// Rules are those under which the table's study began.
+	Rules Rules
+	// IsUnchecked is for a snapshot of a release up to 0.17.0, whose text may be damaged.
+	IsUnchecked bool
+
+	// HasDot tells a draft that a question takes every variable as an input, as y ~ . does.
+	HasDot bool
+	// ListsCodes tells a draft to make categories of the inputs whose few numbers may be no quantity, such as 0, 1 and 9. It is for the
+	// networks that cope with rare and unlisted levels.
+	ListsCodes bool
+	// Outcomes tells a draft which columns networks predict.
+	Outcomes []Outcome
+	// Named tells a draft which columns the questions name, if it goes to other hospitals. Other drafts have them in Mapping.Asked.
+	Named []string
+	// LeavesMargin tells a draft that other hospitals' patients must fit its ranges, and that wider ranges cost no noise.
+	LeavesMargin bool
+	// WithoutRanges tells a draft to keep only names, kinds and common levels, for a network with adaptive = TRUE.
+	WithoutRanges bool
+	// Refuses tells a draft which columns must leave no trace in it. It may be nil.
+	Refuses func(header string) bool
+	// KeepsSpelling tells a draft to name variables exactly as their columns, where formulas allow that.
+	KeepsSpelling bool
+
+	// Training is set if all questions are networks. The reader then settles some findings that a person would have to decide.
+	Training *Training
+	// Events has the outcomes of questions that are no Training, as expressions. They only lead to warnings.
+	Events []string
+	// Tolerance is set for a network with tolerant = TRUE or adaptive = TRUE. Unlike Training, it changes values.
+	Tolerance *Tolerance
+}
+
+// NoRange is the range of every number in a draft [Options.WithoutRanges].
+var NoRange = [2]float64{-1 << 32, 1 << 32}
+
+// FixedMissing has the spellings of a missing value in such a draft, whichever its table has. Stored dictionaries are recognised by it, so
+// it never changes.
+var FixedMissing = []string{
+	"", "na", "n/a", "n.a.", "nan", "nil", "null", "(null)", "<na>", `\n`, ".", "missing", "fehlt",
+	"#n/a", "#nv", "#null!", "#div/0!", "#value!", "#wert!", "#ref!", "#bezug!", "#name?", "#num!", "#zahl!",
+}
+
+// Training has the variables of a study that only trains networks.
+type Training struct {
+	Used     []string // nil: all
+	Decisive []string // those in an outcome or a subset
+	Events   []string // the outcomes as expressions, such as stay > 14; nil for a study that has begun without this check
+}
+
+// Outcome is a column that a network predicts.
+type Outcome struct {
+	Name     string // as the question spells it
+	IsFactor bool   // it is written factor(y)
+	IsShared bool   // a question also uses it in another way, for which a number has to stay a number
+}
+
+// LoneLevelMessage begins the message of a finding on a binary variable that has only one of its levels, and many gaps.
+const LoneLevelMessage = "has only the value "
+
+// ConstantReason begins the reason for leaving out a column that has one value in all rows.
+const ConstantReason = "all rows have "

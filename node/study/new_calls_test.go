@@ -1,0 +1,58 @@
+package study
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/model/analysis"
+	"consilium/node/study/defaults"
+	"consilium/protocol"
+)
+
+func completeQuestions(t *testing.T, keys string) (written, completed *Study, err error) {
+	read := func(string) ([]byte, error) {
+		return []byte("[variable]\nage = {range = [18, 110], step = 1}\nsex = {levels = ['f', 'm']}\n"), nil
+	}
+	written, err = Parse([]byte("name = 's' # (draft)\ndictionary = 'd.toml'\n"+keys), read)
+	require.NoError(t, err)
+	completed, err = Complete(written, Federation{Thresholds: protocol.Thresholds{Parties: 4}}, read)
+	return written, completed, err
+}
+
+func TestANewNetworkGetsItsOptionsWhereTheyAreAllowed(t *testing.T) {
+	const all = `, split = "rows", redraw = TRUE, fullest = TRUE)`
+	for keys, want := range map[string]string{
+		`analysis = {Q = 'nnet(sex ~ age)'}`:                             "nnet(sex ~ age" + all,
+		`analysis.Q = "summary(nnet(sex ~ log(age)))"`:                   "summary(nnet(sex ~ log(age)" + all + ")",
+		"[analysis]\nA = 'nnet(sex ~ age)'\nQ = '''\nnnet(sex ~ age)'''": "nnet(sex ~ age" + all,
+		`analysis.Q = 'nnet(sex ~ age, redraw = T)'`:                     `nnet(sex ~ age, redraw = T, split = "rows", fullest = TRUE)`,
+		`analysis.Q = 'nnet(sex ~ age, optimizer = "carried-lbfgs")'`:    `nnet(sex ~ age, optimizer = "carried-lbfgs", split = "rows")`,
+		"reveal = 'answer'\nanalysis.Q = 'nnet(sex ~ age)'":              `nnet(sex ~ age, split = "rows")`,
+		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age)'":            "nnet(sex ~ age)",
+		"analysis.A = 'nnet(sex ~ age)'\nanalysis.Q = 'lm(age ~ sex)'":   "lm(age ~ sex)",
+	} {
+		written, s, err := completeQuestions(t, keys)
+		require.NoError(t, err)
+		if s.Analysis["Q"] != want || !defaults.IsProposalOf(s.Text(), written.Text()) {
+			t.Errorf("want %s, and a proposal of the written file:\n%s", want, s.Text())
+		}
+
+		c := analysis.Context{Dictionary: s.Variables(), Private: s.Privacy != nil, Coefficients: s.Reveal != "", Closed: s.Reveal != ""}
+		if q, err := AskNew(written.Analysis["Q"], c); err != nil || q.Text != want {
+			t.Errorf("without a study, %s is not asked as %s: %v", written.Analysis["Q"], want, err)
+		}
+	}
+}
+
+func TestANewStudyCannotHaveARetiredMethod(t *testing.T) {
+	const call = "nnet(sex ~ age, missing = mean)"
+	written, _, inStudy := completeQuestions(t, "analysis.Q = '"+call+"'")
+	_, alone := AskNew(call, analysis.Context{Dictionary: written.Variables()})
+	for _, err := range []error{inStudy, alone} {
+		if !strings.Contains(fmt.Sprint(err), `write missing = "typical"`) {
+			t.Errorf("got %v, want the replacement", err)
+		}
+	}
+}

@@ -1,2 +1,0 @@
-// Package noisecost measures how much accuracy differential privacy costs a task, by training it in the clear.
-package noisecost

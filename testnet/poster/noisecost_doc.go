@@ -1,0 +1,3 @@
+package poster
+
+// This file measures how much accuracy differential privacy costs a task, by training it in the clear.
