@@ -47,6 +47,7 @@
 //   - relay*: circuit relay v2, as a service and as a client, and hole punching (DCUtR).
 //   - proxy*: dialling through an HTTP proxy.
 //   - pubsub*: the flooding router that all studies share, the audience of each topic, and the limit on subscriptions.
+//   - linecheck*, disk*: what a connection carries, and how much room the home has.
 //   - status*, version.go: what `status` and `doctor` report.
 //   - metrics*: Prometheus metrics, /healthz and /readyz.
 //
@@ -55,45 +56,45 @@
 // Federations: who the members are.
 //
 //   - identity: a hospital's Ed25519 key, and the signatures and sealed boxes made with it.
-//   - roster: the signed list of members, with its epoch and fault thresholds.
-//   - invitation: the rules and messages by which hospitals agree on a roster.
+//   - roster: the signed list of members, with its epoch and fault thresholds, and their new addresses.
+//   - invitation: the rules and messages by which hospitals agree on a roster and on a key.
 //   - joining: the same over the network, for new and for running nodes.
 //   - ceremony: the stored state of a distributed Paillier key generation.
 //
 // Studies: what is computed, and who has agreed to it.
 //
-//   - study: the study file and its hash.
-//   - proposal: signed proposals and decisions, and the state that follows from them.
+//   - study: the study file, its defaults and its hash. Below it are the proposals and decisions, and the catalogue of a home.
 //   - service: the daemon that exchanges them and runs approved studies, with its local API.
 //   - page: the web interface to that daemon.
 //   - job: one study at one hospital, from its table to its results.
+//   - health: whether a study makes progress, and who delays it.
 //
 // Computation: protocols driven over network and disk.
 //
 //   - secagg: secure aggregation of plain vectors, round after round. It imports no model, and applies no disclosure rules.
-//   - rounds: secure aggregation in a study, or of a Work of your own. Both packages run on internal/driver.
-//   - programs: interactive multi-party computation on secret shares, and key generation. It runs no training programs.
+//   - rounds: secure aggregation in a study, or of a Work of your own.
+//   - driver: the rounds of both, over libp2p and the write-ahead log.
+//   - mpc: interactive multi-party computation on secret shares, and key generation.
 //   - trainer: federated training with a user's program, such as a PyTorch script.
 //   - bulk: chunked peer-to-peer transfer of large updates and models.
-//   - frame: the encoding of streams.
+//   - frame, streams: the encoding of streams, and the audience of each.
 //
 // Disclosure control: what may leave the hospital.
 //
 //   - policy: the hospital's own disclosure rules, which no study overrides.
 //   - tables: snapshots of the patient table, and the comparison of one with the next.
-//   - memory: which patients earlier questions used, to warn of differencing attacks.
+//   - memory, repeat: which patients earlier questions used, and which trainings would retrace earlier ones.
 //   - budget: the differential privacy accountant.
 //   - record: the hash-chained audit log.
 //
 // The home directory.
 //
 //   - store: the lock, and the write-ahead logs and state from which a study resumes.
-//   - results: the stored answers and the output files of a finished study.
-//   - migrate: the one-time conversions of what earlier releases have stored in a home.
-//   - documents: PDF attachments of studies.
+//   - results: the files of a finished study.
 //   - backup: encrypted backups of a whole home.
-//   - nodetest: homes and federations for tests.
+//   - migrate: the conversion of files that earlier releases have stored.
+//   - ipc: signals between a command and the running node.
+//   - nodetest, simhost: homes, federations and simulated hosts for tests.
 //
-// A user of the library begins with secagg; docs/library.md lists the packages that are meant for other programs. The others are parts
-// of the hospital-node command: their exported names are stable, and are not extended.
+// docs/library.md lists the names that are promised to other programs.
 package node

@@ -64,7 +64,7 @@ func judgeLine(ctx context.Context, suspect suspectLine, connect func() (probedL
 		before := suspect.Carried()
 		began := time.Now()
 		var crawled bool
-		seen := observe(suspect.Packets, func() { _, crawled = probe(ctx, suspect.Line) })
+		seen := observe(suspect.Packets, func() { _, crawled = probe(ctx, suspect.probedLine) })
 		switch {
 		case !crawled:
 			return lineHealthy, 0

@@ -31,7 +31,7 @@ func TestOnlyWhatHasArrivedCounts(t *testing.T) {
 				return lineCounters{s * c.perSecond.BytesReceived, s * c.perSecond.PacketsReceived, s * c.perSecond.BytesSent}
 			})
 
-			suspect := suspectLine{Line: lineOf(1), Carried: carried}
+			suspect := suspectLine{probedLine: lineOf(1), Carried: carried}
 			got, rate := judgeLine(t.Context(), suspect, func() (probedLine, bool) { return c.alternative, c.alternative.Open != nil })
 			if got != c.want {
 				t.Errorf("%s: verdict %d at %.0f bytes a second, want %d", name, got, rate, c.want)
@@ -45,7 +45,7 @@ func TestOneBurstDoesNotHideAStall(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
 			packets := func() uint64 { return uint64(min(time.Since(began)/gap, 6)) }
-			suspect := suspectLine{Line: lineOf(1), Carried: func() int64 { return 1300 * int64(packets()) }, Packets: packets}
+			suspect := suspectLine{probedLine: lineOf(1), Carried: func() int64 { return 1300 * int64(packets()) }, Packets: packets}
 
 			if got, _ := judgeLine(t.Context(), suspect, func() (probedLine, bool) { return probedLine{}, false }); got != want {
 				t.Errorf("six packets, %v apart: verdict %d, want %d", gap, got, want)
@@ -70,7 +70,7 @@ func TestAnOverloadedNodeDoesNotBlameItsLine(t *testing.T) {
 		})
 	}
 
-	suspect := suspectLine{Line: lineOf(1), Carried: func() int64 { return 0 }}
+	suspect := suspectLine{probedLine: lineOf(1), Carried: func() int64 { return 0 }}
 	if got, _ := judgeLine(t.Context(), suspect, func() (probedLine, bool) { return probedLine{}, false }); got != lineOverloaded {
 		t.Errorf("verdict %d, want %d", got, lineOverloaded)
 	}

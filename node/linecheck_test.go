@@ -67,7 +67,7 @@ func TestJudge(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
-			suspect := suspectLine{Line: c.suspect, Carried: func() int64 { return c.carries * time.Since(began).Milliseconds() / 1000 }}
+			suspect := suspectLine{probedLine: c.suspect, Carried: func() int64 { return c.carries * time.Since(began).Milliseconds() / 1000 }}
 			got, rate := judgeLine(t.Context(), suspect, func() (probedLine, bool) { return c.alternative, c.alternative.Open != nil })
 			if got != c.want || got != lineHealthy && int64(rate+0.5) != c.carries {
 				t.Errorf("%s: verdict %d at %.0f bytes a second, want %d at %d", name, got, rate, c.want, c.carries)

@@ -25,7 +25,7 @@ import (
 )
 
 // A move is a hospital's signed, numbered announcement of new addresses, which the members gossip to each other. It overrides the
-// roster's addresses without changing the roster, so studies are not affected. Package addrbook stores them.
+// roster's addresses without changing the roster, so studies are not affected. Package roster stores them.
 const (
 	moveProtocol = libp2p.ID("/consilium/addresses/1")
 	moveTimeout  = 20 * time.Second

@@ -15,7 +15,7 @@ import (
 	"consilium/protocol"
 )
 
-// probeProtocol answers the probes of package linecheck.
+// probeProtocol answers the probes of judgeLine.
 const probeProtocol = libp2p.ID("/consilium/probe/1")
 
 const (
@@ -200,7 +200,7 @@ func (l *lineChecker) check(id lineID) lineVerdict {
 	return verdict
 }
 
-// suspect returns a line as package linecheck sees it, with its transport, or false if it has closed.
+// suspect returns a line as judgeLine sees it, with its transport, or false if it has closed.
 func (l *lineChecker) suspect(id lineID) (s suspectLine, kind transportKind, found bool) {
 	h := l.hospital
 	conns := h.directConns(id.party)
@@ -213,7 +213,7 @@ func (l *lineChecker) suspect(id lineID) (s suspectLine, kind transportKind, fou
 	s.Carried = func() int64 { return int64(overTCP.received.Load() + overTCP.sent.Load()) }
 	if id.bulk {
 		bulk := h.bulk.current(id.party)
-		s.Line = probeLine(openerOutsideSwarm(bulk), roundTripTime(c))
+		s.probedLine = probeLine(openerOutsideSwarm(bulk), roundTripTime(c))
 		return s, transportTCP, bulk != nil
 	}
 
@@ -228,7 +228,7 @@ func (l *lineChecker) suspect(id lineID) (s suspectLine, kind transportKind, fou
 			}
 		})
 	}
-	s.Line = probeLine(openerOn(c), roundTripTime(c))
+	s.probedLine = probeLine(openerOn(c), roundTripTime(c))
 	return s, transportOf(c.RemoteMultiaddr()), true
 }
 

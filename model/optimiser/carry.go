@@ -27,9 +27,6 @@ import (
 //
 // The package lies outside nnet because the node names the hospital that computes, and cleans the state of a stopped training.
 
-// Replicated is the shared state of one training or, with a prefix before each key, of several. No function modifies one.
-type Replicated = map[string][]float64
-
 // Keys of the state. Studies store them, so they never change.
 const (
 	carryPrefix = "carried "

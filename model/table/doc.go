@@ -10,7 +10,7 @@
 //
 //  1. The file is loaded, decompressed, decoded to UTF-8 and split into cells (source_*.go), which makes a sheet. The first pass finds
 //     the header, and gives each row a role, such as patient or total (sheet_*.go).
-//  2. The loader (read.go) binds the variable to the column that package heading finds. The second pass finds that its decimal mark is
+//  2. The loader (read.go) binds the variable to the column that [PairHeadings] finds. The second pass finds that its decimal mark is
 //     a comma (cell_formats.go).
 //  3. The third pass parses the cell, unless table.toml recodes it or it means missing (cell_values.go). The number is then rounded to
 //     the variable's step and checked against its range (read_variables.go), and ends in [Table.Columns].

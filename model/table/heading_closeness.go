@@ -44,7 +44,7 @@ type sought struct {
 }
 
 func newSought(v SoughtVariable) sought {
-	s := sought{Variable: v, heading: v.Heading(), plainName: VariableName(v.Name)}
+	s := sought{SoughtVariable: v, heading: v.Heading(), plainName: VariableName(v.Name)}
 	s.isDrafted = v.Label != "" && (s.heading.Name == s.plainName || s.heading.Name == WithoutTwinNumber(s.plainName))
 	if !s.isDrafted {
 		s.heading.Name = s.plainName

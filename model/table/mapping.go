@@ -60,7 +60,6 @@ type Mapping struct {
 	// values are all levels, however rare. Offsets has those that they use only in an offset, which may be constant.
 	Asked, Clusters, Categories, Offsets []string `toml:"-"`
 
-	// Options is for the commands of hospital-node. Other callers leave it empty.
 	Options Options `toml:"-" json:"-"`
 }
 

@@ -1,6 +1,6 @@
 package table
 
-// This file has the options of the table reader that only this program's commands set.
+// This file has the options of the table reader that no table.toml sets.
 
 // Options extends a table's mapping. With the zero value a table is read as its dictionary and table.toml say.
 type Options struct {

@@ -12,7 +12,7 @@ import (
 	"consilium/node/record"
 )
 
-// This file ties the folder of a study to its charges in the record, for package budget and for the code that runs studies.
+// This file ties the folder of a study to its charges in the record.
 //
 // Only the record says what has been paid for. The two files in a study's folder are no second copy of that fact. RunFile is written
 // before any charge, and names the run that the charge is for: a study whose folder was deleted begins a new run, reveals new sums,

@@ -8,7 +8,7 @@ import (
 	"consilium/node/health"
 )
 
-// This file holds this hospital's answer back while its program may recover: see package outage.
+// This file holds this hospital's answer back while its program may recover: see [health.OutageWait].
 
 // holdBack reports whether the round is to wait for another attempt at an update that has failed.
 func (n *Node) holdBack(failure error) bool {

@@ -1,7 +1,7 @@
 package identity
 
-// This file has the costs of key stretching by scrypt, as base-2 logarithms of its parameter N. They are variables in a package of
-// their own so that the tests of several packages can lower them: no flag, setting or environment variable does.
+// This file has the costs of key stretching by scrypt, as base-2 logarithms of its parameter N. They are exported variables so
+// that the tests of several packages can lower them: no flag, setting or environment variable does.
 
 var (
 	// CodeScryptCost is the cost of deriving the short code that members read to each other from a roster's hash (node/invitation). It slows down the

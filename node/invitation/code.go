@@ -19,9 +19,9 @@ const (
 // Code returns a short authentication string of a roster, to be compared in a telephone call: 16 letters and digits in four groups.
 // An attacker who replaces invitations in transit needs two rosters with the same code. By the birthday bound that takes about 2⁴⁰
 // trials for 80 bits, and scrypt makes each cost 0.4 s and 128 MiB.
-func Code(roster protocol.Hash) (string, error) {
+func Code(hash protocol.Hash) (string, error) {
 	// scrypt's cost N is 2^identity.CodeScryptCost, with the usual block size r = 8 and parallelism p = 1. The domain serves as the salt.
-	key, err := scrypt.Key(roster[:], []byte(codeDomain), 1<<identity.CodeScryptCost, 8, 1, codeBytes)
+	key, err := scrypt.Key(hash[:], []byte(codeDomain), 1<<identity.CodeScryptCost, 8, 1, codeBytes)
 	if err != nil {
 		return "", err
 	}

@@ -17,8 +17,11 @@ import (
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"
-	"consilium/protocol/spdz/questions"
+	asked "consilium/protocol/spdz/questions"
 )
+
+// This file writes the events of one study into a hospital's record: which rows it uses, who was in each aggregate, how
+// many bytes went to whom, and how it ended.
 
 // Recorder records what leaves a hospital for one study. A nil Recorder records nothing.
 type Recorder struct {
@@ -179,14 +182,14 @@ func (r *Recorder) Shared(values int) error {
 
 // whatIsShared describes the steps of questions on shares to the record's readers.
 var whatIsShared = map[string]string{
-	questions.StepCheck: "how many patients each group has, in shares that are not opened",
-	questions.StepSum:   "counts and sums that the questions need",
-	questions.StepSolve: "derivatives, in shares of which only the coefficients are opened",
-	questions.StepFit:   "patients' values, in shares of which only the last coefficients are opened",
+	asked.StepCheck: "how many patients each group has, in shares that are not opened",
+	asked.StepSum:   "counts and sums that the questions need",
+	asked.StepSolve: "derivatives, in shares of which only the coefficients are opened",
+	asked.StepFit:   "patients' values, in shares of which only the last coefficients are opened",
 }
 
 // Answering records that a step of questions on shares begins.
-func (r *Recorder) Answering(p questions.Progress) error {
+func (r *Recorder) Answering(p asked.Progress) error {
 	if r == nil {
 		return nil
 	}
@@ -198,7 +201,7 @@ func (r *Recorder) Answering(p questions.Progress) error {
 	e.What = whatIsShared[p.Step]
 	e.Values = p.Values
 	e.Sent = r.newlySent()
-	e.Records = p.Step == questions.StepFit
+	e.Records = p.Step == asked.StepFit
 	r.include(&e, protocol.AllOf(r.hospital.Parties()).Parties())
 	return r.appendStep(e)
 }

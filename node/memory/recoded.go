@@ -9,7 +9,7 @@ import (
 	"consilium/node/store"
 )
 
-// This file compares networks that code an input differently: see package recoding.
+// This file compares networks that code an input differently: see analysis.CodedCondition.
 
 // question has the groups of one question.
 type question []store.Used

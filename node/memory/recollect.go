@@ -19,7 +19,7 @@ import (
 // This file works out how the networks of a home's earlier studies have coded their inputs, from the calls, the dictionaries and
 // the snapshots that the home still has. Releases up to 0.13.0 stored too little of that for a comparison with later studies.
 
-// recollectCodings returns the groups of package recoding for the studies with some hashes. It omits a study that was run by hand, of which the
+// recollectCodings returns the groups of coded inputs for the studies with some hashes. It omits a study that was run by hand, of which the
 // home has no file, and one whose snapshot has been removed.
 func recollectCodings(home string, hashes []string) map[string][]analysis.Used {
 	if len(hashes) == 0 {

@@ -25,8 +25,12 @@ const (
 	hashLen = 2 * sha256.Size // in hexadecimal
 )
 
-// Encode makes an event's line, with its line break.
-func (e Event) Encode(previous string) (line []byte, hash string, err error) {
+// encode makes an event's line, with its line break.
+func (e Event) encode(previous string) (line []byte, hash string, err error) {
+	if !slices.Contains(kinds, e.Kind) {
+		return nil, "", fmt.Errorf("the record has no event %q", e.Kind)
+	}
+
 	object, err := json.Marshal(e.Clean())
 	if err != nil {
 		return nil, "", err

@@ -28,7 +28,7 @@ func FuzzRecord(f *testing.F) {
 		require.NoError(t, err)
 		events, err := Read(home)
 		for _, e := range events {
-			if !utf8.ValidString(e.Sentence()) || !reflect.DeepEqual(Event(Event(e).Clean()), e) {
+			if !utf8.ValidString(e.Sentence()) || !reflect.DeepEqual(e.Clean(), e) {
 				t.Errorf("%+v cannot be shown", e)
 			}
 		}

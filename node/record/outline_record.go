@@ -11,6 +11,12 @@ import (
 	"consilium/internal/base/memo"
 )
 
+// This file reads the two files of a home that get a line for every sum: the audit record, and the ledger of sums. After a long
+// training nearly all their lines repeat an earlier one but for a few fields. What remains without those fields is the line's pattern,
+// and each pattern is decoded only once.
+//
+// [Outline] and [OutlineSums] fold the repetitions away. [EachSum] visits every sum, as the guard against differencing needs.
+
 // Outline is [Read] for callers that need no single round. Where rounds of one study follow each other, it returns only the first
 // of those that differ in nothing but their time, number and bytes sent. The Count of a round says how many lines it stands for.
 // Damage within those three fields of a folded line is left to [Verify].
@@ -49,7 +55,7 @@ func (r *recordReader) read(home string) ([]Event, error) {
 
 	openings, err := readOpenings(home)
 	for i := range events {
-		openings.Open((*Event)(&events[i]))
+		openings.Open(&events[i])
 	}
 	return events, err
 }
@@ -121,7 +127,7 @@ func (f *foldedLines) add(file string, line []byte) error {
 			f.series[string(f.pattern)] = len(f.events)
 		}
 	}
-	f.events = append(f.events, Event(e))
+	f.events = append(f.events, e)
 	return nil
 }
 

@@ -92,22 +92,9 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 }
 
 func (c *studyEvents) findGaps(events []Event) {
-	var lines []timedLine
-	for _, e := range events {
-		if e.Study == c.name && e.Hash == c.hash || IsOfNode(string(e.Kind)) {
-			lines = append(lines, timedLine{
-				Time:     e.Time,
-				Kind:     string(e.Kind),
-				Hospital: e.Hospital,
-				Answer:   e.Answer,
-				Reason:   e.Reason,
-				Round:    e.Round,
-				WasRead:  e.Shown != "" || e.Counts != nil,
-			})
-		}
-	}
-	c.restored = FindGap(lines, c.hospital)
-	c.interrupted = FindInterruption(lines, c.hospital)
+	lines := linesOf(events, func(e Event) bool { return e.Study == c.name && e.Hash == c.hash })
+	c.restored = findGap(lines, c.hospital)
+	c.interrupted = findInterruption(lines, c.hospital)
 }
 
 // endOfPart returns when this hospital's part in the study ended, or the zero time.

@@ -43,10 +43,10 @@ const (
 
 // Register returns the entry of the study with a hash, given the whole record of a hospital.
 func Register(events []Event, hospital, hash string) RegisterEntry {
-	lines := linesOf(events, hash)
+	lines := linesOf(events, func(e Event) bool { return e.Hash == hash })
 	entry := RegisterEntry{
-		MayLackSteps:  !FindGap(lines, hospital).IsZero(),
-		IsInterrupted: !FindInterruption(lines, hospital).IsZero(),
+		MayLackSteps:  !findGap(lines, hospital).IsZero(),
+		IsInterrupted: !findInterruption(lines, hospital).IsZero(),
 	}
 	refusal := ActRejected
 	open := map[uint64]bool{} // by round; one that was resumed has several lines
@@ -88,21 +88,4 @@ func (entry *RegisterEntry) addRound(e Event, open map[uint64]bool) {
 // DeniesSending reports whether the entry may state that no number has left the hospital.
 func (entry RegisterEntry) DeniesSending() bool {
 	return !entry.HasBegun && !entry.MayLackSteps && !entry.HasOpenStep && entry.Smallest == 0
-}
-
-func linesOf(events []Event, hash string) (lines []timedLine) {
-	for _, e := range events {
-		if e.Hash == hash || IsOfNode(string(e.Kind)) {
-			lines = append(lines, timedLine{
-				Time:     e.Time,
-				Kind:     string(e.Kind),
-				Hospital: e.Hospital,
-				Answer:   e.Answer,
-				Reason:   e.Reason,
-				Round:    e.Round,
-				WasRead:  e.Shown != "" || e.Counts != nil,
-			})
-		}
-	}
-	return lines
 }

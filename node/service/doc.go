@@ -13,8 +13,8 @@
 //   - proposal_*: drafts, repeated requests, and the initial model of a study that is about to be proposed.
 //   - approval_*: the text that an approver reads, and the consents and checks that an approval needs.
 //   - peer_*: the streams between nodes, for notices, documents, binary files, earlier epochs and heads of the audit record.
-//     The type peers exchanges the notices, and package attachments the files.
-//   - run*: what a study computes here, when it is over or must be left, and privacy charges after a restore. Package lifecycle
+//     The type peers exchanges the notices, and the type attachments the files.
+//   - run*: what a study computes here, when it is over or must be left, and privacy charges after a restore. A studyLife
 //     holds the state of each study.
 //   - results*: writing results, fetching them from others, and deleting them. The type resultFolders writes them, and
 //     stoppedTrainings compares the models of trainings that have no result.

@@ -91,14 +91,14 @@ func (s *Service) visitsOf(study *proposal.Study) (seen, overdue protocol.Set) {
 
 // absentApprovers returns the hospitals for which the start of a study waits. If it starts in turns, these are only the hospitals that
 // have not been seen yet, unless all have been seen and the quorum is lacking.
-func (s *Service) absentApprovers(study *proposal.Study) []protocol.Party {
-	absent := study.Approved().Minus(s.peers.reachable())
-	t := study.Spec.RoundThresholds(s.hospital.Roster.Thresholds())
-	if !study.CanStartInTurns(study.Spec, t) {
+func (s *Service) absentApprovers(p *proposal.Study) []protocol.Party {
+	absent := p.Approved().Minus(s.peers.reachable())
+	t := p.Spec.RoundThresholds(s.hospital.Roster.Thresholds())
+	if !study.CanStartInTurns(p.Spec, t) {
 		return absent.Parties()
 	}
 
-	unseen := absent.Minus(s.visits.seenSince(s.waitBegan(study)))
+	unseen := absent.Minus(s.visits.seenSince(s.waitBegan(p)))
 	if unseen.Len() == 0 && t.Parties-absent.Len() < t.Quorum() {
 		return absent.Parties()
 	}

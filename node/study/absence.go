@@ -3,7 +3,7 @@ package study
 import "fmt"
 
 // The keys stopping and carry say how a training treats absent hospitals. Like selection, both change the state that hospitals share,
-// so a stored study without them does without, and package newstudy writes them into new studies.
+// so a stored study without them does without, and [Complete] writes them into new studies.
 
 // Values of the key stopping.
 const (

@@ -3,7 +3,7 @@ package study
 import "fmt"
 
 // Keeping the model of the fullest set adds to the state that hospitals share, so the study's text has to ask for it. A study without the
-// key selection has the votes alone, and package newstudy writes the key into new studies.
+// key selection has the votes alone, and [Complete] writes the key into new studies.
 
 // Values of the key selection.
 const (

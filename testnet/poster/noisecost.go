@@ -6,6 +6,8 @@ import (
 	"consilium/model"
 )
 
+// This file measures how much accuracy differential privacy costs a task, by training it in the clear.
+
 // noiseCost is the test accuracy of a task at one privacy level.
 type noiseCost struct {
 	Epsilon   float64 `json:"epsilon"`   // 0: without noise

@@ -1,6 +1,6 @@
 // Package rehearsal has the settings of a run on one machine that are no keys of a study, such as the length of the Paillier key.
-// They travel beside the study from the commands to package testnet, whose own options are frozen. Among them is the
-// [Forecast] of what real nodes would do.
+// They travel beside the study from the commands to package testnet. Among them is the [Forecast]
+// of what real nodes would do.
 package rehearsal
 
 import (

@@ -7,6 +7,9 @@ import (
 	"sync"
 )
 
+// This file finds free TCP ports on the loopback interface, for testnets and tests whose nodes must know each other's addresses
+// before they listen.
+
 // These ports are below those that systems use for outgoing connections (32768 and above). So a port that is free now stays free
 // while its node is down.
 const first, last = 15000, 30000

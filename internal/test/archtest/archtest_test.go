@@ -21,7 +21,7 @@ import (
 // rounds are the two that take a hospital through a study.
 var rounds = []string{"consilium/node/rounds", "consilium/node/mpc"}
 
-var terminal = []string{"consilium/cmd/hospital-node/internal/terminal"}
+var terminal = []string{"consilium/cmd/hospital-node/internal/cli"}
 
 var commandLine = []string{"github.com/spf13/", "consilium/testnet"}
 
@@ -45,7 +45,8 @@ var rules = []struct {
 	{under: "model/analysis", ban: []string{"consilium/model/report"}, why: "an answer does not know how it is shown"},
 	{under: "protocol", ban: []string{"consilium/model"}, except: "protocol/spdz",
 		why: "a round sums integers; it does not know what they mean"},
-	{under: "protocol", ban: []string{"github.com/libp2p/", "net", "os", "time", "log", "log/slog", "crypto/rand"},
+	{under: "protocol", except: "protocol/pacing", ban: []string{"time"}, why: "the round has no clock; pacing only names durations"},
+	{under: "protocol", ban: []string{"github.com/libp2p/", "net", "os", "log", "log/slog", "crypto/rand"},
 		why: "the round is a pure machine: no network, disk, clock, log or random source of its own"},
 	{under: "protocol", except: "protocol/protocoltest", ban: []string{"math/rand", "math/rand/v2"},
 		why: "the round is a pure machine: randomness is handed in"},
@@ -70,9 +71,7 @@ var rules = []struct {
 		why: "a round does not know how updates are hidden"},
 	{under: "node", ban: []string{"consilium/protocol/protocoltest"}, why: "a node does not know that it is tested"},
 	{under: "cmd/hospital-node/internal/daemon", ban: commandLine, why: "flags and the testnet's control stay in the commands"},
-	{under: "cmd/hospital-node/internal/fetch", ban: commandLine, why: "flags and the testnet's control stay in the commands"},
 	{under: "cmd/hospital-node/internal/home", ban: commandLine, why: "flags and the testnet's control stay in the commands"},
-	{under: "cmd/hospital-node/internal/terminal", ban: commandLine, why: "flags and the testnet's control stay in the commands"},
 	{under: "cmd/hospital-node/internal/daemon", ban: terminal, why: "printing stays in the command"},
 	{under: "cmd/hospital-node/internal/home", ban: terminal, why: "printing stays in the command"},
 }
@@ -80,7 +79,7 @@ var rules = []struct {
 // libp2pRooms are the only folders that may import libp2p; the decoders and
 // the store below node live apart from it, so that fuzzing them builds fast.
 var libp2pRooms = map[string]bool{"node": true, "node/bulk": true, "node/driver": true, "node/mpc": true,
-	"node/service": true, "node/joining": true, "node/streams": true, "node/service/attachments": true,
+	"node/service": true, "node/joining": true, "node/streams": true,
 	"node/tables/binding": true,
 	"node/simhost":        true, "node/nodetest": true, "testnet": true, "testnet/rig": true}
 

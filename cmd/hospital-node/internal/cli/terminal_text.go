@@ -7,6 +7,9 @@ import (
 	"github.com/charmbracelet/x/ansi"
 )
 
+// This file renders the command line's output for people. On a terminal it wraps prose at the window's width, highlights
+// events and warnings, and keeps one progress line below everything else. Pipes and files get the text exactly as it was written.
+
 // maxMeasure limits the width of prose, since very long lines are hard to read.
 const maxMeasure = 110
 

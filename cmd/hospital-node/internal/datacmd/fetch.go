@@ -15,6 +15,10 @@ import (
 	"consilium/internal/base/durable"
 )
 
+// This file downloads public data sets into files. A download is converted to the form that the project's tasks describe,
+// checked against a SHA-256 that is part of the program, and put in place atomically: a file is there and right, or it is not
+// there.
+
 // maxBytes bounds a published file; the largest data set has 23 KB.
 const maxBytes = 1 << 20
 

@@ -214,11 +214,11 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 	a.Printf("Before you start the node, repeat any later imports (`data add`), changes of rules (policy.toml) and deletions\n" +
 		"(`data remove`). Once it runs, repeat any later `study delete`.\n")
 	printRevivedAccess(a, f.home)
-	if r.Report, err = invitation.ReadWishesReport(f.home); err != nil {
+	if r.WishesReport, err = invitation.ReadWishesReport(f.home); err != nil {
 		return nil, err
 	}
 	r.Approved = printApprovals(a, f.home)
-	printWishes(a, f.home, r.Report)
+	printWishes(a, f.home, r.WishesReport)
 	if !r.Dropped.IsEmpty() && !cli.Exists(filepath.Join(f.home, node.RosterFile)) {
 		a.Printf("This backup is older than the founding. If that has been completed, invite nobody: copy a member's %s into\n"+
 			"the home instead.\n", node.RosterFile)

@@ -23,7 +23,7 @@ import (
 	"consilium/node/store"
 )
 
-// This file has `keys make` beside a running node. The command and the node talk through two files in the home (package keyrequest): the
+// This file has `keys make` beside a running node. The command and the node talk through two files in the home (invitation.KeyRequest): the
 // command writes this hospital's consent, and polls the progress that the node writes. Without a running node the ceremony runs in
 // cluster_keygen.go.
 
@@ -358,7 +358,7 @@ func reportKey(f *keygenFlags, next *roster.Roster, cost invitation.KeyCost) (*k
 		Epoch:   next.Epoch,
 		Hash:    next.Hash().String(),
 		Key:     keyReport{key.Bits(), key.Holders(), key.Threshold(), next.InsecureTestKey, true},
-		Cost:    cost,
+		KeyCost: cost,
 	}
 	if self, _ := next.Find(id.Public()); int(self) <= key.Holders() {
 		report.Share = filepath.Join(f.home, identity.ShareFile)

@@ -30,7 +30,7 @@
 // over only one set of hospitals.
 //
 // The direction, from ten pairs of a step and its change of the gradient, is that of Nocedal (1980), with the damping of Powell
-// (1978); package lbfgs computes it. The trial step, the fade and the rules for ending are this project's, and have no proof of
+// (1978); optimiser.LBFGS computes it. The trial step, the fade and the rules for ending are this project's, and have no proof of
 // convergence. Their constants were chosen in simulations that included the README's table and seeds.
 //
 // # Informed totals

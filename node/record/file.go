@@ -13,6 +13,9 @@ import (
 	"consilium/internal/base/durable"
 )
 
+// This file has the format of the audit record: its events, the lines that chain them, the commitments that stand for private
+// values, and the lock of the file.
+
 // fileName is the name of the record in a home.
 const fileName = "record.jsonl"
 

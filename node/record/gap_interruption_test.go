@@ -22,9 +22,9 @@ func TestOnlyAStartWithoutAStopMayHideARound(t *testing.T) {
 		"started began 0 no stopped started started": false,
 		"began 0 2 ended":                            false,
 	} {
-		var lines []timedLine
+		var lines []Event
 		for kind := range strings.FieldsSeq(record) {
-			l := timedLine{Time: time.Unix(1e9, 0), Kind: kind}
+			l := Event{Time: time.Unix(1e9, 0), Kind: Kind(kind)}
 			if round, err := strconv.ParseUint(kind, 10, 64); err == nil {
 				l.Kind, l.Round = "round", &round
 			} else if kind == "no" {
@@ -33,7 +33,7 @@ func TestOnlyAStartWithoutAStopMayHideARound(t *testing.T) {
 			lines = append(lines, l)
 		}
 
-		if got := !FindInterruption(lines, "bern").IsZero(); got != want {
+		if got := !findInterruption(lines, "bern").IsZero(); got != want {
 			t.Errorf("%s: a round may be missing: %t, want %t", record, got, want)
 		}
 	}

@@ -11,6 +11,10 @@ import (
 	"consilium/node/ipc"
 )
 
+// This file holds the two files through which commands and a running node cooperate to make a Paillier key. Commands write
+// the KeyRequest, which is this hospital's consent, and the node writes the KeyProgress. Each file has one writer, so neither needs a lock.
+// Both name a roster and lose their meaning when the home has the next one. Neither contains a secret.
+
 const requestFile = "keygen-request.json"
 
 // Terms are what all members must agree on before a ceremony starts.

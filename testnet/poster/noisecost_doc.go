@@ -1,3 +1,0 @@
-package poster
-
-// This file measures how much accuracy differential privacy costs a task, by training it in the clear.
