@@ -15,6 +15,7 @@ func TestSingleClippedNumbersNeedVerbose(t *testing.T) {
 		Implausible: []string{single, outofrange.OnlyHere, "Pulse is 0."},
 		Text:        title + single + further + outofrange.OnlyHere + further + "Pulse is 0.\n",
 	}
+	shown.Provenance.Short = shown.Text
 
 	for isVerbose, want := range map[bool]string{true: shown.Text, false: title + "Pulse is 0.\n"} {
 		if got := approvalText(&cli.App{Verbose: isVerbose}, shown); got != want {

@@ -16,6 +16,16 @@ import (
 	"consilium/node/study/proposal"
 )
 
+// activityFor returns the code that a node lists beside a sentence on a round.
+func activityFor(now string) *health.Activity {
+	if !strings.HasPrefix(now, "Round ") {
+		return &health.Activity{Code: health.Otherwise}
+	}
+
+	isNotNamed := func(hospital string) bool { return !strings.Contains(now, words.Name(hospital)) }
+	return &health.Activity{Code: health.InRound, Waiting: slices.DeleteFunc([]string{"aachen", "bern", "chur", "dresden"}, isNotNamed)}
+}
+
 func TestWatchPrintsALineForEachRound(t *testing.T) {
 	var out strings.Builder
 	w := &watcher{tell: func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }}
@@ -26,7 +36,7 @@ func TestWatchPrintsALineForEachRound(t *testing.T) {
 		Own:       []curve.Own{{Hospital: "bern"}},
 	}
 	look := func(second int, now string, trainings ...curve.Report) {
-		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Round: uint64(r.Round()), Now: now}
+		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Round: uint64(r.Round()), Now: now, Activity: activityFor(now)}
 		w.show(l, trainings, time.Unix(int64(second), 0))
 	}
 
@@ -74,7 +84,8 @@ func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
 	bySecond := []string{"Round 1, waiting for Bern and Chur.", "Round 1, waiting for Chur.", 12: "Round 1, waiting for Chur."}
 	for second, now := range bySecond {
 		if now != "" {
-			w.show(&service.Listed{Name: "glm", State: proposal.Running, Round: 1, Now: now}, nil, time.Unix(int64(second), 0))
+			l := &service.Listed{Name: "glm", State: proposal.Running, Round: 1, Now: now, Activity: activityFor(now)}
+			w.show(l, nil, time.Unix(int64(second), 0))
 		}
 	}
 
@@ -111,7 +122,7 @@ func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 	}
 	l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Decisions: []service.Decision{{Hospital: "chur"}}}
 	look := func(second int, now string, ends bool) {
-		l.Now = now
+		l.Now, l.Activity = now, activityFor(now)
 		if ends {
 			l.Round++
 			r.Points = append(r.Points, curve.Point{Round: len(r.Points)})
