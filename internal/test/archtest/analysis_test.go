@@ -18,7 +18,7 @@ const analysisRoot = "model/analysis"
 
 // analysisLayers lists the packages of model/analysis from the bottom up. Each may import only those before it.
 var analysisLayers = []string{
-	"num", "period", "result", "engine", "rcall", "design", "fit",
+	"num", "result", "engine", "rcall", "design", "fit",
 	"describe", "glm", "survival", "cox", "mpc", "adaptive", "nnet", "impute", "adjust", "dp",
 	"analysis",
 }
