@@ -3,7 +3,6 @@ package analysis
 import (
 	"slices"
 
-	"consilium/model"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/nnet"
 	"consilium/model/curve"
@@ -232,11 +231,7 @@ func (t Together) Right(known Known, rows *table.Table) (share float64, ok bool)
 }
 
 // SharedTraining is a network that is to be trained on secret shares.
-type SharedTraining struct {
-	Program      *model.Program     // its task has the ranges of the columns
-	Standardiser model.Standardiser // of all hospitals
-	Rows         *model.Dataset     // of this hospital
-}
+type SharedTraining = nnet.SharedTraining
 
 // Trains reports whether the question waits for a training on secret shares.
 func (q *Question) Trains(known Known) bool {
@@ -246,8 +241,7 @@ func (q *Question) Trains(known Known) bool {
 
 // SharedTraining returns this hospital's part of that training.
 func (q *Question) SharedTraining(known Known, rows *table.Table) (SharedTraining, error) {
-	s, err := q.network().SharedInput(engine.State(known), q.usable(q.contributed(rows)))
-	return SharedTraining(s), err
+	return q.network().SharedInput(engine.State(known), q.usable(q.contributed(rows)))
 }
 
 // Trained returns the state after the training. weights is nil if the training left the fixed-point range.

@@ -20,18 +20,8 @@ type Pooling struct {
 	questions Together
 }
 
-// Statistics describe a variable over the rows that have a value. With differential privacy each patient counts as one row.
-type Statistics struct {
-	Count  float64   `json:"count"`
-	Mean   float64   `json:"mean"`
-	SD     float64   `json:"sd"`               // with the divisor n − 1
-	Counts []float64 `json:"counts,omitempty"` // of a category's levels, in place of Mean and SD
-
-	// With differential privacy, SE is the standard error that the noise gives Mean, or each of Counts. IsRough says that the noise is
-	// large beside a count, the standard deviation or the variance.
-	SE      float64 `json:"se,omitempty"`
-	IsRough bool    `json:"rough,omitempty"`
-}
+// Statistics describe a variable over the rows that have a value.
+type Statistics = nnet.Figures
 
 // NewPooling refuses a name that is neither a number nor a category of the dictionary.
 func NewPooling(d *table.Dictionary, names []string) (*Pooling, error) {
@@ -65,7 +55,7 @@ func (p *Pooling) Statistics(known Known) (map[string]Statistics, error) {
 		if why := q.refused(state); why != "" {
 			return nil, fmt.Errorf("%s: %s", q.Text, why)
 		}
-		all[q.Text] = Statistics(p.summaries[i].Figures(state))
+		all[q.Text] = p.summaries[i].Figures(state)
 	}
 
 	if len(all) < len(p.questions) {
@@ -115,7 +105,7 @@ func (p *Pooling) NoisyStatistics(scale privacy.Scale, words []int64, hospitals 
 		for i := range sum {
 			sum[i] = scale.Decode(words[i])
 		}
-		all[s.Name] = Statistics(s.NoisyFigures(sum, scale.Noise(hospitals)))
+		all[s.Name] = s.NoisyFigures(sum, scale.Noise(hospitals))
 		words = words[length:]
 	}
 	return all

@@ -2,6 +2,7 @@ package analysis
 
 import (
 	"cmp"
+	"slices"
 
 	"consilium/model/analysis/internal/adjust"
 	"consilium/model/analysis/internal/cox"
@@ -15,27 +16,8 @@ import (
 	"consilium/model/table"
 )
 
-// Kind is a kind of question. A table of docs/reference/methods.md is made from it, and so are the words by
-// which people decide.
-type Kind struct {
-	Name     string   // as R's function
-	Examples []string // the first is the simplest
-	Answers  string
-	InR      string // the functions that give the same there
-	Exact    string // which figures are R's own
-	Near     string // which are not, and how far off; empty if there are none
-	Refused  string // when there is no answer, beside what holds for all questions
-
-	// In plain English, with {of}, {are} (or is) and {outcome}. A regression has the usual words by default.
-	Asks    string
-	Title   string
-	Results []string // what all hospitals see of the answer
-
-	// Modes has an entry for each way of computing that answers this kind ("sums", "noise", "coefficients", "answer", "two
-	// hospitals"), which lists the options that it takes there, such as "strata(hospital)" or "weights". There is no default:
-	// what is not listed is refused.
-	Modes map[string][]string
-}
+// Kind is a kind of question.
+type Kind = rcall.Kind
 
 // registry lists all kinds in the order of the manual.
 var registry = completed(rcall.Kinds{
@@ -60,26 +42,10 @@ func completed(kinds rcall.Kinds) rcall.Kinds {
 }
 
 // Kinds returns all kinds of questions.
-func Kinds() []Kind {
-	all := make([]Kind, len(registry))
-	for i, k := range registry {
-		all[i] = publicKind(k)
-	}
-	return all
-}
+func Kinds() []Kind { return slices.Clone(registry) }
 
 // KindNamed finds the kind with R's name.
-func KindNamed(name string) (Kind, bool) {
-	k, ok := registry.LookUp(name)
-	return publicKind(k), ok
-}
-
-func publicKind(k rcall.Kind) Kind {
-	return Kind{
-		Name: k.Name, Examples: k.Examples, Answers: k.Answers, InR: k.InR, Exact: k.Exact, Near: k.Near, Refused: k.Refused,
-		Asks: k.Asks, Title: k.Title, Results: k.Results, Modes: k.Modes,
-	}
-}
+func KindNamed(name string) (Kind, bool) { return registry.LookUp(name) }
 
 // Parse reads a question as people write it in R, and returns the call that this package answers: survdiff(…) becomes
 // survfit(…), the formula is the first argument, and arguments that change no result, such as data = lung, are gone. A subset is

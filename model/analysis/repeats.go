@@ -31,7 +31,7 @@ func (q *Question) noteRepeatedRows(a *Answer) {
 	}
 
 	advice := `Choose one row for each patient with row = "first" in table.toml, or ask a regression with cluster = id`
-	if kind, _ := registry.LookUp(a.Kind); slices.Contains(kind.Modes[rcall.Context(q.context).Mode()], rcall.OptionCluster) {
+	if kind, _ := registry.LookUp(a.Kind); slices.Contains(kind.Modes[q.context.Mode()], rcall.OptionCluster) {
 		advice = "Add cluster = id"
 	}
 	engine.AddNote(a, "Some patients have several rows, which are counted as if they were independent, so standard errors and p values "+

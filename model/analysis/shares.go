@@ -16,6 +16,15 @@ import (
 // the whole fit runs on shares, and only its result is revealed: Closes, Moments or Patients, Fitted. In both, the sizes of groups are
 // first checked on shares: Sparse, Checked. Package mpc has the statistics.
 
+// The inputs and outputs of these computations are declared and documented in package mpc.
+type (
+	Equations = mpc.Equations
+	Solution  = mpc.Solution
+	Patients  = mpc.Patients
+	Moments   = mpc.Moments
+	Fitted    = mpc.Fitted
+)
+
 // Only reports whether the question is a regression on secret shares, which reveals only its coefficients.
 func (q *Question) Only() bool { return q.shared() != nil || q.closed() != nil }
 
@@ -28,43 +37,12 @@ func (q *Question) Solves(known Known) bool {
 // fixed point.
 func (q *Question) Equations(known Known, rows *table.Table, room float64) Equations {
 	q = q.given(engine.State(known))
-	return Equations(q.shared().Equations(engine.State(known), q.usable(q.contributed(rows)), room))
+	return q.shared().Equations(engine.State(known), q.usable(q.contributed(rows)), room)
 }
 
 // Solved returns the state after such a step, with the same bits at every hospital.
 func (q *Question) Solved(known Known, s Solution, room float64) Known {
-	return Known(q.given(engine.State(known)).shared().WithSolution(engine.State(known), mpc.Solution(s), room))
-}
-
-// Equations are this hospital's part of a Newton step: its gradient and Hessian, divided by the number of all patients.
-type Equations struct {
-	// Factor is the Cholesky factor L of the Hessian L·Lᵀ, times Scale: the lower triangle row by row. The sum over
-	// all hospitals has a trace of at most the room that was asked for.
-	Factor []float64
-	Scale  float64
-	// Gradient and Figures are within ±1.
-	Gradient []float64
-	// Rough means that further steps follow, so this one may be off by a twentieth.
-	Rough bool
-	// Told is the trace of this hospital's own Hessian, a measure of its information. It is not shared.
-	Told float64
-
-	// The rest is for the last step. Figures say how well the model fits.
-	Last    bool
-	Figures []float64
-	// Combinations are the linear combinations of the weights whose variances are revealed.
-	Combinations [][]float64
-}
-
-// Solution is what a step reveals: H⁻¹g for the summed gradient g and the summed Hessian H times Scale.
-type Solution struct {
-	Step []float64
-
-	// Of the last step: aᵀH⁻¹a of the combinations a, the sums of the figures, and, where H has no inverse, how
-	// far each column is without one, from 0 to 1.
-	Variances []float64
-	Figures   []float64
-	Without   []float64
+	return Known(q.given(engine.State(known)).shared().WithSolution(engine.State(known), s, room))
 }
 
 // Closes reports whether the question waits for a fit that runs entirely on shares.
@@ -78,81 +56,12 @@ func (q *Question) Linear() bool { return q.closed().Linear }
 
 // Moments are this hospital's part of a linear model, products times a scale.
 func (q *Question) Moments(rows *table.Table, scale float64) Moments {
-	return Moments(q.closed().Moments(q.usable(q.contributed(rows)), scale))
+	return q.closed().Moments(q.usable(q.contributed(rows)), scale)
 }
 
 // Patients returns the rows that this hospital contributes to the fit.
 func (q *Question) Patients(rows *table.Table) Patients {
-	return Patients(q.closed().Patients(q.usable(q.contributed(rows))))
-}
-
-// Patients are one hospital's rows for a logistic regression on shares.
-type Patients struct {
-	Columns  int         // the first is 1 in all patients
-	Values   []float64   // of the columns, patient by patient, within ±1
-	Outcomes []float64   // 0 or 1
-	Offsets  []float64   // known parts of the scores, within ±20; nil: none
-	Strata   bool        // each hospital has an intercept of its own: see Within
-	Combine  [][]float64 // turns the coefficients of these columns into those of the formula; nil: they are the same
-}
-
-// Within adds an indicator column for each hospital but the first. A hospital without patients shares a dummy row with the outcome
-// ½, which only fixes its coefficient at 0, so nobody learns that it has none. A hospital whose outcomes are all the same turns its
-// rows into such dummies, since they carry no information about the other coefficients.
-func (p Patients) Within(hospital, hospitals int) Patients {
-	own := p
-	own.Columns = p.Columns + hospitals - 1
-	own.Values = nil
-	own.Outcomes = slices.Clone(p.Outcomes)
-	dummies := make([]float64, hospitals-1)
-	if hospital > 0 {
-		dummies[hospital-1] = 1
-	}
-
-	same := !slices.ContainsFunc(p.Outcomes, func(y float64) bool { return y != p.Outcomes[0] })
-	for i := range p.Outcomes {
-		x := slices.Clone(p.Values[i*p.Columns : (i+1)*p.Columns])
-		if same {
-			clear(x[1:])
-			own.Outcomes[i] = 0.5
-		}
-		own.Values = append(append(own.Values, x...), dummies...)
-	}
-
-	if len(p.Outcomes) > 0 {
-		return own
-	}
-	if hospital == 0 { // it has no indicator, and without its rows the others' would add up to the intercept
-		for i := range dummies {
-			dummies[i] = 1
-		}
-	}
-
-	own.Values = append(make([]float64, p.Columns), dummies...)
-	own.Outcomes = []float64{0.5}
-	if p.Offsets != nil {
-		own.Offsets = []float64{0}
-	}
-	return own
-}
-
-// Moments are this hospital's part of a linear model.
-type Moments struct {
-	Size    int         // columns: the first is 1 in all patients, and the last the outcome
-	Factor  []float64   // L of the products L·Lᵀ of these columns, the lower triangle row by row
-	Sums    []int64     // of the products of the first column and each but the last; as integers with MomentBits fractional bits
-	Squares []int64     // and of the squares of these
-	Strata  bool        // all columns but the first have a mean of 0 in each hospital, which has an intercept of its own
-	Combine [][]float64 // as in Patients
-}
-
-// Fitted is what a fit on shares reveals: the coefficient and its variance for each column that is not constant. In a linear model
-// the variances are in units of the residual variance, and Residuals is the residual sum of squares.
-type Fitted struct {
-	Varying   []int
-	Estimates []float64
-	Variances []float64
-	Residuals float64
+	return q.closed().Patients(q.usable(q.contributed(rows)))
 }
 
 // Closed reports whether any question is fitted or trained entirely on shares.
@@ -232,7 +141,7 @@ func (q *Question) named(i int) string { return q.spec.Groups[i].String() }
 
 // Fitted returns what is known after the fit on shares. f is nil if there is no unique fit.
 func (q *Question) Fitted(known Known, f *Fitted) Known {
-	return Known(q.closed().WithFit(engine.State(known), (*mpc.Fitted)(f)))
+	return Known(q.closed().WithFit(engine.State(known), f))
 }
 
 // MomentBits is the number of fractional bits with which a column's sum of squares is exact over 2²⁵ patients.

@@ -21,11 +21,11 @@ const (
 	outcomeReach = 8
 )
 
-// SharedTraining is documented as analysis.SharedTraining, which converts to it.
+// SharedTraining is a network that is to be trained on secret shares.
 type SharedTraining struct {
-	Program      *model.Program
-	Standardiser model.Standardiser
-	Rows         *model.Dataset
+	Program      *model.Program     // its task has the ranges of the columns
+	Standardiser model.Standardiser // of all hospitals
+	Rows         *model.Dataset     // of this hospital
 }
 
 // AwaitsShares reports whether the training on secret shares comes next.

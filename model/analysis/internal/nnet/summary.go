@@ -75,12 +75,17 @@ func (Summary) Reveals() string {
 	return "The average and the spread, or how many patients have each level."
 }
 
-// Figures are the summary of a variable. The standard deviation has the divisor n − 1.
+// Figures describe a variable over the rows that have a value. With differential privacy each patient counts as one row.
 type Figures struct {
-	Count, Mean, SD float64
-	Counts          []float64
-	SE              float64 // of the noise in Mean, or in each of Counts
-	IsRough         bool    // the noise is large beside the figures
+	Count  float64   `json:"count"`
+	Mean   float64   `json:"mean"`
+	SD     float64   `json:"sd"`               // with the divisor n − 1
+	Counts []float64 `json:"counts,omitempty"` // of a category's levels, in place of Mean and SD
+
+	// With differential privacy, SE is the standard error that the noise gives Mean, or each of Counts. IsRough says that the noise is
+	// large beside a count, the standard deviation or the variance.
+	SE      float64 `json:"se,omitempty"`
+	IsRough bool    `json:"rough,omitempty"`
 }
 
 // Figures reads the state after the last step.

@@ -154,19 +154,30 @@ func (c Call) Numeric(e formula.Expr) (*table.Variable, error) {
 	return v, err
 }
 
-// Context is the context of a question. analysis.Context, which converts to this type, documents the fields.
+// Context is what a question needs to know besides its text.
 type Context struct {
-	Dictionary   *table.Dictionary
-	Population   *formula.Expr
-	Exact        bool
+	Dictionary *table.Dictionary
+	// Population is the condition that chooses patients. Nil chooses all.
+	Population *formula.Expr
+	// Exact asks for survival by day and for quartiles to the last digit. These show when single patients died, or their
+	// values, so they are for demonstrations. Otherwise intervals are coarse.
+	Exact bool
+	// Coefficients asks for regressions that show only their coefficients. They are computed on shares: see analysis.Equations.
 	Coefficients bool
-	Closed       bool
-	Best         string
-	Patience     int
-	Private      bool
-	Fullest      bool
-	StopForAll   bool
-	Carry        bool
+	// Closed, with Coefficients, keeps the iterates of these regressions secret, too: see analysis.Patients.
+	Closed bool
+	// Best and Patience are the study's defaults for these arguments of nnet.
+	Best     string
+	Patience int
+	// Private says that the study has differential privacy, under which a network is trained by analysis.PrivateNetwork.
+	Private bool
+	// Fullest lets nnet prefer the best model that the largest set of hospitals has tested to the one that votes have chosen.
+	Fullest bool
+	// StopForAll lets nnet stop early only once its patience has run out at every hospital.
+	StopForAll bool
+	// Carry keeps an absent hospital's last gradient in the steps of the networks that Together.CanCarry describes. Their sums then
+	// depend on which hospital adds a part, so run them by rounds.Questions. With Together.Take, nothing is carried.
+	Carry bool
 }
 
 // Strata reads strata(hospital), strata(sex) or strata(hospital, sex). found reports whether the hospital is among them.

@@ -10,14 +10,26 @@ import (
 // Reader makes the Spec of a call, or says at which column the call is wrong.
 type Reader func(c Call) (*engine.Spec, error)
 
-// Kind is a kind of question, declared in the package that answers it. analysis.Kind documents the fields that describe it.
+// Kind is a kind of question, declared in the package that answers it. A table of docs/reference/methods.md is made from it, and so are
+// the words by which people decide.
 type Kind struct {
-	Name                               string
-	Examples                           []string
-	Answers, InR, Exact, Near, Refused string
-	Asks, Title                        string
-	Results                            []string
-	Modes                              Modes
+	Name     string   // as R's function
+	Examples []string // the first is the simplest
+	Answers  string
+	InR      string // the functions that give the same there
+	Exact    string // which figures are R's own
+	Near     string // which are not, and how far off; empty if there are none
+	Refused  string // when there is no answer, beside what holds for all questions
+
+	// In plain English, with {of}, {are} (or is) and {outcome}. A regression has the usual words by default.
+	Asks    string
+	Title   string
+	Results []string // what all hospitals see of the answer
+
+	// Modes has an entry for each way of computing that answers this kind ("sums", "noise", "coefficients", "answer", "two
+	// hospitals"), which lists the options that it takes there, such as "strata(hospital)" or "weights". There is no default:
+	// what is not listed is refused.
+	Modes Modes
 
 	Read Reader
 }
