@@ -13,6 +13,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/node/rounds"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 )
 
 // TestNodesAnswerAsR checks that real nodes arrive at R's figures with every scheme, and that the opened sums are enough to
@@ -52,21 +53,21 @@ func TestNodesAnswerAsR(t *testing.T) {
 	}
 }
 
-func cohortOf(t testing.TB, data string) *Cohort {
+func cohortOf(t testing.TB, data string) *cohort.Cohort {
 	t.Helper()
 	if data != "ward" && data != "transplant" {
-		c, err := TaskTables(t.Context(), data, realdata.Of(t, data), 0, 1)
+		c, err := cohort.FromTask(t.Context(), data, realdata.Of(t, data), 0, 1)
 		require.NoError(t, err)
 		return c
 	}
 	dictionary, tables := cases.Invented(t, data, t.TempDir())
-	c, err := FileTables(t.Context(), dictionary, tables, 0)
+	c, err := cohort.FromFiles(t.Context(), dictionary, tables, 0, cohort.Asked{})
 	require.NoError(t, err)
 	return c
 }
 
 // fromSums returns the answers that follow from the opened sums, without any rows.
-func fromSums(t *testing.T, c *Cohort, sums []protocol.Vector, texts []string) []analysis.Answer {
+func fromSums(t *testing.T, c *cohort.Cohort, sums []protocol.Vector, texts []string) []analysis.Answer {
 	t.Helper()
 	var all analysis.Together
 	for _, text := range texts {

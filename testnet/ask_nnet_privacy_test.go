@@ -10,6 +10,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 )
 
 // TestAPrivateNetworkTrainsUnderEveryScheme: each revealed sum is that of the hospitals' samples and noise, which follow from their keys,
@@ -23,7 +24,7 @@ func TestAPrivateNetworkTrainsUnderEveryScheme(t *testing.T) {
 		if !takes() {
 			continue
 		}
-		c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
+		c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
 		require.NoError(t, err)
 		q, err := analysis.Ask("nnet(sex ~ age, rounds = 4)", analysis.Context{Dictionary: c.Dictionary, Private: true})
 		require.NoError(t, err)

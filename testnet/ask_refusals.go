@@ -17,6 +17,7 @@ import (
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
+	"consilium/testnet/input"
 	"consilium/testnet/rehearsal"
 	"consilium/testnet/rig"
 )
@@ -48,11 +49,11 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string
 
 	r, err := rehearsalRoster(members, s)
 	if err != nil {
-		return &InputError{Cause: err}
+		return &input.Error{Cause: err}
 	}
 	s.Quorum = cmp.Or(s.Quorum, study.QuorumForColluders(s, r.Thresholds()))
 	if _, err := s.Settle(r.Thresholds()); err != nil {
-		return &InputError{Cause: err}
+		return &input.Error{Cause: err}
 	}
 
 	var all []error
@@ -63,7 +64,7 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string
 			table = files[i]
 		}
 		if err := tables.RememberEncoding(m.Home, encoding); err != nil {
-			return &InputError{Cause: err}
+			return &input.Error{Cause: err}
 		}
 		_, err := job.New(ctx, place, s, table)
 		for _, reason := range job.Reasons(err) {
@@ -72,7 +73,7 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string
 	}
 
 	if all != nil {
-		return &InputError{Cause: fmt.Errorf("hospitals with these tables would refuse %s:\n%w", s.Name, errors.Join(all...))}
+		return &input.Error{Cause: fmt.Errorf("hospitals with these tables would refuse %s:\n%w", s.Name, errors.Join(all...))}
 	}
 	return nil
 }

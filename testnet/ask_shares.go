@@ -11,6 +11,7 @@ import (
 	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/input"
 )
 
 // This file is `demo --ask … --reveal`. The hospitals then solve regressions by multi-party computation on secret shares, and reveal
@@ -85,19 +86,19 @@ func askOnShares(ctx context.Context, ask AskOptions, opt Options, where inProce
 	started := time.Now()
 	switch {
 	case len(ask.Faults) > 0:
-		return nil, &InputError{Cause: errors.New("faults are injected only into rounds of sums: leave out either --drop and --fault, or --reveal")}
+		return nil, &input.Error{Cause: errors.New("faults are injected only into rounds of sums: leave out either --drop and --fault, or --reveal")}
 	case ask.Scheme != "" && ask.Scheme != "auto" && ask.Scheme != study.SchemeShares:
-		return nil, &InputError{Cause: fmt.Errorf("scheme %s computes sums, but with --reveal the hospitals compute on shares: leave one of them "+
+		return nil, &input.Error{Cause: fmt.Errorf("scheme %s computes sums, but with --reveal the hospitals compute on shares: leave one of them "+
 			"out", ask.Scheme)}
 	case ask.demo.KeyBits != 0 || ask.demo.FreshKey || ask.keys.Hybrid:
-		return nil, &InputError{Cause: errors.New("--bits, --fresh-key and --hybrid only apply to scheme paillier, but these hospitals " +
+		return nil, &input.Error{Cause: errors.New("--bits, --fresh-key and --hybrid only apply to scheme paillier, but these hospitals " +
 			"compute on shares: leave them out")}
 	}
 	ask.Scheme = protocol.SchemeShamir // only to derive the roster's thresholds: no round of that scheme runs
-	ask.Cohort = ask.Cohort.with(ask.Helpers)
+	ask.Cohort = ask.Cohort.With(ask.Helpers)
 	q, err := newQuestions(ask)
 	if err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	q.workload = sharedQuestions{q}
 

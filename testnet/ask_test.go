@@ -17,9 +17,11 @@ import (
 	"consilium/model/table"
 	"consilium/node/rounds"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
+	"consilium/testnet/input"
 )
 
-func askAll(t *testing.T, c *Cohort, scheme string, faults []string, texts ...string) (*AskReport, error) {
+func askAll(t *testing.T, c *cohort.Cohort, scheme string, faults []string, texts ...string) (*AskReport, error) {
 	t.Helper()
 	ctx, cancel := await.Context(t)
 	defer cancel()
@@ -35,7 +37,7 @@ func askAll(t *testing.T, c *Cohort, scheme string, faults []string, texts ...st
 }
 
 // askInTheClear returns the answers to a question without nodes, and how many sums they take.
-func askInTheClear(t *testing.T, c *Cohort, text string) (answers []analysis.Answer, sums int) {
+func askInTheClear(t *testing.T, c *cohort.Cohort, text string) (answers []analysis.Answer, sums int) {
 	t.Helper()
 	q, err := analysis.Ask(text, analysis.Context{Dictionary: c.Dictionary, Exact: true})
 	require.NoError(t, err)
@@ -70,7 +72,7 @@ func askInTheClear(t *testing.T, c *Cohort, text string) (answers []analysis.Ans
 func TestAsk(t *testing.T) {
 	long.SkipIfShort(t)
 
-	c, err := TaskTables(t.Context(), "synthetic", "", 3, 1)
+	c, err := cohort.FromTask(t.Context(), "synthetic", "", 3, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +97,7 @@ func TestAsk(t *testing.T) {
 			t.Errorf("%s: %+v, with %s %+v", scheme, a, first.Scheme, b)
 		}
 	}
-	var wrong *InputError
+	var wrong *input.Error
 	if _, err := askAll(t, c, "spdz", nil, "table(sex, disease)"); !errors.As(err, &wrong) {
 		t.Errorf("scheme spdz: %v", err)
 	}
@@ -106,7 +108,7 @@ func TestAsk(t *testing.T) {
 func TestEachSumIsComputedOnce(t *testing.T) {
 	long.SkipIfShort(t)
 
-	c, err := TaskTables(t.Context(), "synthetic", "", 3, 1)
+	c, err := cohort.FromTask(t.Context(), "synthetic", "", 3, 1)
 	require.NoError(t, err)
 	q, err := analysis.Ask("lm(age ~ sex)", analysis.Context{Dictionary: c.Dictionary, Exact: true})
 	require.NoError(t, err)
@@ -134,7 +136,7 @@ func TestAskWithFaults(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
+	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -163,7 +165,7 @@ func TestAskWithFaults(t *testing.T) {
 		"false-update:south@1:commit": "without south there is no answer",
 		"kill:south@99:open+1":        "rounds 0 to ", "kill:nobody@1:open+1": "nobody",
 	} {
-		var wrong *InputError
+		var wrong *input.Error
 		if _, err := askAll(t, c, "", []string{fault}, question); !errors.As(err, &wrong) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", fault, err, want)
 		}
@@ -182,17 +184,17 @@ func TestTables(t *testing.T) {
 	dictionary := write("dictionary.toml", "[variable]\nage = { range = [0, 120], step = 1 }\n")
 	one := write("Köln 1.csv", "age\n1\n2\n3\n4\n5\n")
 	two := write("bern.csv", "age\n50\n")
-	c, err := FileTables(t.Context(), dictionary, []string{one, two}, 0)
+	c, err := cohort.FromFiles(t.Context(), dictionary, []string{one, two}, 0, cohort.Asked{})
 	if err != nil || strings.Join(c.Names, " ") != "koeln-1 bern" || c.Tables[1].Columns["age"][0] != 50 {
 		t.Errorf("%+v, %v", c, err)
 	}
-	c, err = FileTables(t.Context(), dictionary, []string{one}, 3)
+	c, err = cohort.FromFiles(t.Context(), dictionary, []string{one}, 3, cohort.Asked{})
 	if err != nil || len(c.Tables) != 3 || c.Tables[0].Rows != 2 || c.Tables[2].Rows != 1 || c.Tables[1].Columns["age"][1] != 5 {
 		t.Errorf("%+v, %v", c, err)
 	}
 	for want, files := range map[string][]string{`would give the name "bern"`: {two, two},
 		"no such file": {filepath.Join(dir, "nobody.csv")}} {
-		if _, err := FileTables(t.Context(), dictionary, files, 0); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := cohort.FromFiles(t.Context(), dictionary, files, 0, cohort.Asked{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}
@@ -200,7 +202,7 @@ func TestTables(t *testing.T) {
 
 func TestTablesOfTasks(t *testing.T) {
 	for _, task := range []string{"heart", "pima", "diabetes442"} {
-		if c, err := TaskTables(t.Context(), task, realdata.Of(t, task), 0, 1); err != nil || len(c.Tables) != 4 {
+		if c, err := cohort.FromTask(t.Context(), task, realdata.Of(t, task), 0, 1); err != nil || len(c.Tables) != 4 {
 			t.Errorf("%s: %+v, %v", task, c, err)
 		}
 	}

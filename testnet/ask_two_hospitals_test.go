@@ -11,11 +11,12 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/table"
+	"consilium/testnet/cohort"
 )
 
 // merged returns fewer hospitals, to which the tables of a cohort are dealt in turn.
-func merged(c *Cohort, names ...string) *Cohort {
-	fewer := &Cohort{Dictionary: c.Dictionary, Names: names}
+func merged(c *cohort.Cohort, names ...string) *cohort.Cohort {
+	fewer := &cohort.Cohort{Dictionary: c.Dictionary, Names: names}
 	for range names {
 		fewer.Tables = append(fewer.Tables, &table.Table{Dictionary: c.Dictionary, Columns: map[string][]float64{}})
 	}

@@ -8,13 +8,14 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/curve"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 )
 
 func TestADemoSaysWhichNetworkWasNotJudged(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
+	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)
 	const network = "nnet(disease ~ age + chol + thalach, rounds = 2, rate = 1"
 	r, err := askAll(t, c, protocol.SchemeShamir, nil, network+")", network+", test = 0)")

@@ -46,7 +46,7 @@ func (r *manifestReader) taskScenario(ctx context.Context) (*scenario, error) {
 		r.Data = cmp.Or(r.Data, filepath.Dir(r.Study.Task))
 	}
 	if err := r.checkTaskFlags(); err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 
 	s, err := r.demoScenario(ctx)

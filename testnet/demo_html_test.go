@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/curve"
+	"consilium/testnet/htmlreport"
 )
 
 // reportWithOneDropout is what `demo --scheme paillier --drop west@3:open+2` reports, in outline.
@@ -23,7 +24,7 @@ func reportWithOneDropout() *DemoReport {
 			{Round: 6, Included: others, Dropped: []Dropped{{"west", "describe"}}},
 		},
 		Rows:     []Rows{{Name: "north", Train: 200, Test: 103}, {Name: "west", Train: 86, Test: 44}},
-		Accuracy: &Comparison{Joint: new(0.85), Pooled: new(0.86), Local: map[string]*float64{"north": new(0.8), "west": new(0.74)}},
+		Accuracy: &htmlreport.Comparison{Joint: new(0.85), Pooled: new(0.86), Local: map[string]*float64{"north": new(0.8), "west": new(0.74)}},
 		training: []curve.Report{{Scheme: "paillier", End: curve.Finished}},
 	}
 }

@@ -22,6 +22,7 @@ import (
 	"consilium/model/curve"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
+	"consilium/testnet/input"
 )
 
 func TestMain(m *testing.M) {
@@ -407,7 +408,7 @@ func TestBadOptions(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := run(t, c.opt)
-			var input *InputError
+			var input *input.Error
 			if !errors.As(err, &input) || !strings.Contains(err.Error(), c.want) {
 				t.Fatalf("%v, want %q", err, c.want)
 			}

@@ -12,13 +12,12 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 	"consilium/testnet/cohort"
+	"consilium/testnet/input"
 	"consilium/testnet/rehearsal"
 )
 
 // Rehearse runs the manifest's study as `hospital-node demo` does: it trains a task or a program, or asks questions. Paths are relative
 // to the current folder. Once the hospitals of a training have started it also returns a report with an error, as far as the run went.
-//
-// It is the entry of that command. Other programs use [Demo], [Ask] and [Train], which take the same path.
 func (m Manifest) Rehearse(ctx context.Context, settings rehearsal.Demo, opt Options) (rehearsal.Result, error) {
 	if settings.WarnOfLength != nil && settings.Mode != Virtual { // virtual time says nothing about the wait
 		opt.Tell = watchLength(opt.withDefaults().Tell, settings.WarnOfLength)
@@ -105,7 +104,7 @@ func (r *manifestReader) fewestHospitals() int {
 func (r *manifestReader) demoScenario(ctx context.Context) (*scenario, error) {
 	s, err := r.scenario(ctx, r.demo.Mode)
 	if err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	return s, nil
 }
@@ -124,15 +123,15 @@ func (r *manifestReader) checkRehearsable() error {
 }
 
 // amendDraft applies the flags that correct a drafted dictionary, and prints the draft.
-func (r *manifestReader) amendDraft(c *Cohort) error {
+func (r *manifestReader) amendDraft(c *cohort.Cohort) error {
 	if r.demo.Levels != nil {
-		if err := (*cohort.Cohort)(c).SetLevels(r.demo.Levels); err != nil {
+		if err := c.SetLevels(r.demo.Levels); err != nil {
 			return err
 		}
 		c.Drafted = cohort.Describe(c.Dictionary)
 	}
 	if r.demo.Ordered != nil || r.demo.Numeric != nil {
-		if err := (*cohort.Cohort)(c).SetCoding(r.demo.Ordered, r.demo.Numeric); err != nil {
+		if err := c.SetCoding(r.demo.Ordered, r.demo.Numeric); err != nil {
 			return err
 		}
 	}
@@ -144,7 +143,7 @@ func (r *manifestReader) amendDraft(c *Cohort) error {
 	return nil
 }
 
-func (r *manifestReader) printNotes(c *Cohort) {
+func (r *manifestReader) printNotes(c *cohort.Cohort) {
 	for _, note := range c.Notes {
 		r.demo.Progressf("%s", note)
 	}

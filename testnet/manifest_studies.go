@@ -20,13 +20,13 @@ import (
 
 // LivesReport has the outcome of each study in a manifest.
 type LivesReport struct {
-	Name      string         `json:"name"`
-	Hospitals []string       `json:"hospitals"`
-	Studies   []*StudyReport `json:"studies"`
-	Seconds   float64        `json:"seconds"`
-	Replay    string         `json:"replay"` // the command that repeats it
-	Started   time.Time      `json:"started"`
-	Version   string         `json:"version"` // of the program
+	Name      string              `json:"name"`
+	Hospitals []string            `json:"hospitals"`
+	Studies   []*standing.Outcome `json:"studies"`
+	Seconds   float64             `json:"seconds"`
+	Replay    string              `json:"replay"` // the command that repeats it
+	Started   time.Time           `json:"started"`
+	Version   string              `json:"version"` // of the program
 }
 
 // Err names the studies that did not end with one result everywhere.
@@ -55,14 +55,14 @@ type Lives struct {
 func ReadLives(file string) (*Lives, error) {
 	f, err := input.Read(file)
 	if err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	l := &Lives{manifestReader: manifestReader{file: f}}
 	if err := f.Decode(&l.Manifest); err != nil || len(l.Studies) == 0 {
 		return nil, nil // Run says what is wrong
 	}
 	if err := l.check(); err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	return l, nil
 }
@@ -147,7 +147,7 @@ func (l *Lives) Play(ctx context.Context, dir, program string, progress func(str
 	r := &LivesReport{
 		Name:      cmp.Or(l.Name, "testnet"),
 		Hospitals: l.names(),
-		Studies:   []*StudyReport{},
+		Studies:   []*standing.Outcome{},
 		Started:   started.UTC().Truncate(time.Second),
 		Version:   node.Version,
 	}
@@ -170,6 +170,3 @@ type ManifestStudy struct {
 	By     string   `toml:"by"`     // the hospital that proposes it; by default the first
 	Faults []string `toml:"faults"` // KIND:NAME@MOMENT[+SECONDS]; MOMENT is waits, begins, runs or ended
 }
-
-// StudyReport has the outcome of a study in a testnet.
-type StudyReport = standing.Outcome

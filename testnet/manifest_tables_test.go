@@ -89,7 +89,7 @@ func TestWrittenTablesAreReadUnchanged(t *testing.T) {
 			read, report, err := table.Open(t.Context(), m, d)
 			require.NoError(t, err)
 			require.NoError(t, report.Err())
-			if variables := (*Cohort)(c).variables(); !reflect.DeepEqual(read.CSV(variables), c.Tables[i].CSV(variables)) {
+			if variables := c.Variables(); !reflect.DeepEqual(read.CSV(variables), c.Tables[i].CSV(variables)) {
 				t.Errorf("dictionary %q: the rows of %s have changed", dictionary, c.Names[i])
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model"
+	"consilium/testnet/input"
 )
 
 func silent() Options { return Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet} }
@@ -107,7 +108,7 @@ func TestManifestMistakes(t *testing.T) {
 				mode = Process
 			}
 			_, err := Run(t.Context(), write(t, c.manifest, nil), mode, silent())
-			var input *InputError
+			var input *input.Error
 			if !errors.As(err, &input) || !strings.Contains(err.Error(), c.want) {
 				t.Fatalf("%v\nwant %s", err, c.want)
 			}

@@ -14,6 +14,7 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/pacing"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/htmlreport"
 	"consilium/testnet/reference"
 )
 
@@ -56,7 +57,7 @@ type network struct {
 	latestRound   uint64 // the latest round that any hospital has begun
 	numbering     pacing.Numbering
 	timeline      []Event
-	recoveries    []Recovery
+	recoveries    []htmlreport.Recovery
 	lastChange    time.Time // when something last changed
 	noQuorumSince time.Time // since when a quorum is missing, zero when not
 	pauses        QuorumPauses

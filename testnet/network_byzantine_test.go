@@ -10,6 +10,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/protocol"
+	"consilium/testnet/input"
 )
 
 // A hospital lies, as a real node and in the pure machine. The study runs to its end, and every sum is right. The evidence in the
@@ -107,7 +108,7 @@ func TestDemoWithByzantineHospitals(t *testing.T) {
 		"wrong-opening:2@1:deal":                      "means something in [open combine] only",
 	} {
 		_, err := Demo(t.Context(), DemoOptions{Hospitals: 4, Rounds: 2, Faults: strings.Split(faults, " ")}, silent())
-		if input := (*InputError)(nil); !errors.As(err, &input) || !strings.Contains(err.Error(), want) {
+		if input := (*input.Error)(nil); !errors.As(err, &input) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", faults, err)
 		}
 	}

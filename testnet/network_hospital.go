@@ -14,6 +14,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/htmlreport"
 	"consilium/testnet/rig"
 )
 
@@ -324,7 +325,7 @@ func (h *hospital) recordRecovery(round uint64) {
 		return
 	}
 	seconds := n.now().Sub(h.returnedAt).Seconds()
-	n.recoveries = append(n.recoveries, Recovery{
+	n.recoveries = append(n.recoveries, htmlreport.Recovery{
 		Hospital: h.name,
 		Fault:    h.lastAbsence.String(),
 		Round:    n.seenFrom(h.lastAbsence.firstRound, h.lastAbsence.Fault).Round,

@@ -9,6 +9,7 @@ import (
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet/cohort"
+	"consilium/testnet/input"
 	"consilium/testnet/rehearsal"
 )
 
@@ -27,7 +28,7 @@ type DemoOptions struct {
 	Faults       []string // in the grammar of the command line
 	Mode         string   // empty: inprocess
 	Seed         uint64
-	Bits         int  // of the Paillier key; 0: TestKeyBits
+	Bits         int  // of the Paillier key; 0: rig.TestKeyBits
 	FreshKey     bool // deal a Paillier key instead of using the published one
 
 	// Hybrid sets the study's key of that name, which needs scheme paillier.
@@ -45,7 +46,7 @@ type DemoOptions struct {
 	Rate       float64 // learning rate; 0: the task's
 	LocalSteps int     // in a round of fedavg; 0: the task's
 
-	Split    string // of a single table: see [Asked]
+	Split    string // of a single table: see [cohort.Asked]
 	Dropouts *int   // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
 
 	quorumTimeout time.Duration // for a quorum to come back; 0: quorumWait
@@ -89,20 +90,20 @@ func Demo(ctx context.Context, demo DemoOptions, opt Options) (*DemoReport, erro
 
 // TrainOptions describe a program that trains at some hospitals.
 type TrainOptions struct {
-	*Cohort                  // whose rows it gets; without Tables it finds its data by itself
-	Command []string         // that starts it, in each hospital's own copy of the current folder
-	Program trainer.Settings // what a study would say
-	Rounds  int              // of training; 0: 10
-	Scheme  string           // empty or "auto": chosen by the size of the model
-	Faults  []string         // in the grammar of the command line
-	Seed    uint64
-	Wait    time.Duration // for a program, in a round; 0: 10 minutes
-	OwnDir  string        // gets a folder for each hospital with its own tensors and the files that its program wrote; empty: they are discarded
+	*cohort.Cohort                  // whose rows it gets; without Tables it finds its data by itself
+	Command        []string         // that starts it, in each hospital's own copy of the current folder
+	Program        trainer.Settings // what a study would say
+	Rounds         int              // of training; 0: 10
+	Scheme         string           // empty or "auto": chosen by the size of the model
+	Faults         []string         // in the grammar of the command line
+	Seed           uint64
+	Wait           time.Duration // for a program, in a round; 0: 10 minutes
+	OwnDir         string        // gets a folder for each hospital with its own tensors and the files that its program wrote; empty: they are discarded
 
 	// Epsilon, if not 0, adds differential privacy. Train then repeats the training without it, to report what it has cost.
 	Epsilon float64
 
-	Bits     int  // of the Paillier key; 0: TestKeyBits
+	Bits     int  // of the Paillier key; 0: rig.TestKeyBits
 	FreshKey bool // deal a Paillier key instead of using the published one
 	Hybrid   bool // sets the study's key of that name, which needs scheme paillier
 
@@ -132,7 +133,7 @@ func (o TrainOptions) reader() *manifestReader {
 	m.Study.Hybrid = o.Hybrid
 
 	r := newDemoReader(m, rehearsal.Demo{
-		Tables:      (*cohort.Cohort)(o.Cohort),
+		Tables:      o.Cohort,
 		KeyBits:     o.Bits,
 		FreshKey:    o.FreshKey,
 		LocalFrozen: o.LocalFrozen,
@@ -188,7 +189,7 @@ func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format
 	flags := study.Study{Scheme: from.Scheme, Complete: study.CompleteKey(a.Complete)}
 	flags.Hybrid = from.Hybrid
 	if err = cmp.Or(err, study.Override(&m.Study, flags)); err != nil {
-		return AskOptions{}, page, &InputError{Cause: err}
+		return AskOptions{}, page, &input.Error{Cause: err}
 	}
 
 	o, err := newDemoReader(m, rehearsal.Demo{

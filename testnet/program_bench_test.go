@@ -200,7 +200,7 @@ func (c fitCase) report(b *testing.B, hospitals []stepper) {
 }
 
 // prepare writes the pictures, the homes, the roster, the program and the study.
-func (c fitCase) prepare(b *testing.B, dir, build, keys string) []Member {
+func (c fitCase) prepare(b *testing.B, dir, build, keys string) []rig.Member {
 	for name, from := range map[string]string{"train.py": c.program, "dictionary.toml": "../examples/programs/fashion/dictionary.toml"} {
 		content, err := os.ReadFile(from)
 		require.NoError(b, err)
@@ -242,7 +242,7 @@ func (c fitCase) writePictures(b *testing.B, dir string) {
 }
 
 // benchmarkFederation writes the homes and the roster of hospitals that tolerate the most dropouts.
-func benchmarkFederation(b *testing.B, dir string, hospitals int, lines shapedLines) []Member {
+func benchmarkFederation(b *testing.B, dir string, hospitals int, lines shapedLines) []rig.Member {
 	free, err := rig.FreePorts(hospitals)
 	require.NoError(b, err)
 
@@ -251,11 +251,11 @@ func benchmarkFederation(b *testing.B, dir string, hospitals int, lines shapedLi
 		both := node.BothKinds([]string{fmt.Sprintf("/ip4/%s/udp/%d/quic-v1", lines.address(i), port)}) // as `init` makes them
 		settings = append(settings, node.Settings{Name: fmt.Sprint("h", i), Listen: both, Addresses: both, Program: benchmarkPython()})
 	}
-	members, err := MakeHomes(dir, settings)
+	members, err := rig.MakeHomes(dir, settings)
 	require.NoError(b, err)
 
 	t := protocol.Thresholds{Parties: hospitals, Dropouts: protocol.MostDropouts(hospitals, 0)}
-	roster, err := SignedRoster("bench", members, t, nil)
+	roster, err := rig.SignedRoster("bench", members, t, nil)
 	require.NoError(b, err)
 	text, err := roster.Encode()
 	require.NoError(b, err)

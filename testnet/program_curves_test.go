@@ -12,12 +12,13 @@ import (
 	"consilium/model/curve"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
+	"consilium/testnet/cohort"
 )
 
 func TestADemoOfAProgramHasAllCurves(t *testing.T) {
 	long.SkipIfShort(t)
 
-	o := TrainOptions{Cohort: NoTables(4), Command: trainertest.Command(), Rounds: 3, Faults: []string{"kill:hospital-4@2:commit"}}
+	o := TrainOptions{Cohort: cohort.NoTables(4), Command: trainertest.Command(), Rounds: 3, Faults: []string{"kill:hospital-4@2:commit"}}
 	report, err := Train(t.Context(), o, quietOptions())
 	require.NoError(t, err)
 
@@ -31,7 +32,7 @@ func TestADemoOfAProgramHasAllCurves(t *testing.T) {
 }
 
 func TestADemoKeepsEachHospitalsOwnTensors(t *testing.T) {
-	x := &programTraining{programOptions: programOptions{Cohort: NoTables(3), OwnDir: t.TempDir()}, dir: t.TempDir()}
+	x := &programTraining{programOptions: programOptions{Cohort: cohort.NoTables(3), OwnDir: t.TempDir()}, dir: t.TempDir()}
 	require.NoError(t, os.Mkdir(x.privateDir(2), 0o700))
 	for file, text := range map[string]string{trainer.OwnFileOf(1): "best", trainer.OwnFile: "last"} {
 		require.NoError(t, os.WriteFile(filepath.Join(x.privateDir(2), file), []byte(text), 0o600))
@@ -53,7 +54,7 @@ func TestANetworkTrainsOnWithoutAHospital(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
+	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)
 	const network = "nnet(age ~ sex, rounds = 6)"
 

@@ -12,6 +12,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/trainer"
+	"consilium/testnet/cohort"
 )
 
 // The programs of examples/programs, and a client for each foreign interface, train at four nodes. `.ci/run test` installs
@@ -42,7 +43,7 @@ func TestExamplePrograms(t *testing.T) {
 	} {
 		t.Run(c.command, func(t *testing.T) {
 			o := TrainOptions{
-				Cohort:  NoTables(4),
+				Cohort:  cohort.NoTables(4),
 				Command: append(interpreter(t, c.needs), strings.Fields(c.command)...),
 				Rounds:  3,
 			}
@@ -54,7 +55,7 @@ func TestExamplePrograms(t *testing.T) {
 				},
 			}
 			if c.table {
-				o.Cohort, err = FileTables(t.Context(), "", []string{table}, 4)
+				o.Cohort, err = cohort.FromFiles(t.Context(), "", []string{table}, 4, cohort.Asked{})
 				require.NoError(t, err)
 			}
 			r, err := Train(t.Context(), o, quietOptions())

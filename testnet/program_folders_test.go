@@ -15,6 +15,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/trainer/trainertest"
+	"consilium/testnet/cohort"
 )
 
 // Each start of this program adds a line to a file in TMPDIR, and that file to one in its working folder. So a folder that two starts
@@ -29,7 +30,7 @@ func TestEachHospitalHasItsOwnWorkingFolder(t *testing.T) {
 	require.NoError(t, os.Mkdir("conf", 0o700))
 	require.NoError(t, os.WriteFile("conf/line", []byte("started\n"), 0o600))
 
-	_, err := Train(t.Context(), TrainOptions{Cohort: NoTables(3), Command: []string{"sh", "train.sh"}, Rounds: 1, OwnDir: "demo"}, silent())
+	_, err := Train(t.Context(), TrainOptions{Cohort: cohort.NoTables(3), Command: []string{"sh", "train.sh"}, Rounds: 1, OwnDir: "demo"}, silent())
 	require.NoError(t, err)
 	opt := silent()
 	opt.Dir = t.TempDir()

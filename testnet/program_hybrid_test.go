@@ -18,6 +18,7 @@ import (
 	"consilium/node/trainer/footprint"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 )
 
 // Each kind of update has about 60,000 words, of which plain Paillier would send more than twice as many bytes.
@@ -100,7 +101,7 @@ func TestAWideNetworkTrainsUnderHybridEncryption(t *testing.T) {
 	t.Parallel()
 
 	for _, epsilon := range nodetest.Sample(t, 0.0, 8.0) {
-		c, err := TaskTables(t.Context(), "synthetic", "", 4, 1)
+		c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
 		require.NoError(t, err)
 		context := analysis.Context{Dictionary: c.Dictionary, Exact: true, Private: epsilon > 0}
 		q, err := analysis.Ask("nnet(sex ~ age, hidden = c(90, 90), rounds = 2)", context)

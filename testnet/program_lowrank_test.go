@@ -13,6 +13,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/trainer"
+	"consilium/testnet/cohort"
 )
 
 // distanceBetween returns the Euclidean distance of two models.
@@ -108,7 +109,7 @@ func TestLowRankSimulationAgreesWithRealNodes(t *testing.T) {
 		return weights
 	}
 
-	o := TrainOptions{Cohort: NoTables(4), Command: []string{python, script}, Rounds: 4, Seed: 1, Program: trainer.Settings{Rank: 16}}
+	o := TrainOptions{Cohort: cohort.NoTables(4), Command: []string{python, script}, Rounds: 4, Seed: 1, Program: trainer.Settings{Rank: 16}}
 	r, err := Train(t.Context(), o, quietOptions())
 	require.NoError(t, err)
 

@@ -19,7 +19,7 @@ func TestARehearsalWarnsOfPatientsInAPackedProgram(t *testing.T) {
 
 	bundle, err := trainer.ParseBundle(unpacked.studyFiles["program.toml"])
 	require.NoError(t, err)
-	rows := unpacked.cohort.Tables[1].CSV(unpacked.cohort.variables())
+	rows := unpacked.cohort.Tables[1].CSV(unpacked.cohort.Variables())
 	bundle.Files = []trainer.File{{Name: "train.sh", Text: correctedProgram}, {Name: "cache.csv", Text: string(rows[:2000])}}
 
 	manifest = write(t, "program = 'sh train.sh'\n[study]\ntask = 'synthetic'\nprogram.file = 'program.toml'\n", nil)

@@ -11,6 +11,7 @@ import (
 	"consilium/model/privacy"
 	"consilium/node/study/defaults"
 	"consilium/node/trainer"
+	"consilium/testnet/cohort"
 )
 
 // privateProgram gives every patient the gradient (1, 0, 0, …), and steps by its mean.
@@ -18,7 +19,7 @@ func privateProgram(t *testing.T, values int) TrainOptions {
 	t.Helper()
 	o := programAt("", map[string]any{"clips": true, "values": values})
 	var err error
-	o.Cohort, err = TaskTables(t.Context(), "synthetic", "", 4, 1)
+	o.Cohort, err = cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)
 
 	o.Epsilon = 3

@@ -40,7 +40,7 @@ func (r *manifestReader) readsFolders() bool {
 }
 
 // folderCohort returns hospitals that have folders in place of tables.
-func (r *manifestReader) folderCohort() (*Cohort, error) {
+func (r *manifestReader) folderCohort() (*cohort.Cohort, error) {
 	switch {
 	case r.Study.Privacy != nil:
 		return nil, errors.New("differential privacy has to know each example's patient, and a folder does not say that: use a table")
@@ -48,7 +48,7 @@ func (r *manifestReader) folderCohort() (*Cohort, error) {
 		return nil, errors.New("the program reads folders, to which no dictionary or split applies: leave that out")
 	}
 	names, err := cohort.FolderNames(r.tableFiles())
-	return &Cohort{Names: names}, err
+	return &cohort.Cohort{Names: names}, err
 }
 
 // prepareCommand packs the program of a command if it is such a script. Any other runs in clones of its folder.

@@ -15,6 +15,7 @@ import (
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 	"consilium/testnet/reference"
 )
 
@@ -30,7 +31,7 @@ func programAt(how string, more map[string]any) TrainOptions {
 		settings[name] = value
 	}
 	return TrainOptions{
-		Cohort:  NoTables(4),
+		Cohort:  cohort.NoTables(4),
 		Command: trainertest.Command(),
 		Rounds:  3,
 		Program: trainer.Settings{Settings: settings},
@@ -104,7 +105,7 @@ func TestAllProgramsFail(t *testing.T) {
 
 	t.Setenv("TMPDIR", t.TempDir())
 	o := programAt("dies", nil)
-	o.Cohort = NoTables(3)
+	o.Cohort = cohort.NoTables(3)
 	o.Names = []string{"a4", "b4", "c4"}
 	o.Program.Settings["everywhere"] = true
 	_, err := Train(t.Context(), o, quietOptions())

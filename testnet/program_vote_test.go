@@ -9,6 +9,7 @@ import (
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 )
 
 // The model is best after round 3, and the joint loss jumps up by 2 while hospital 4 is away.
@@ -29,7 +30,7 @@ func TestFitKeepsItsBestModelUnderADropout(t *testing.T) {
 		}
 		settings := trainer.Settings{Optimiser: trainer.Average, Rate: 1, EvaluateEvery: 1}
 		settings.Settings = map[string]any{"how": "overfits", "at": "hospital-4", "rows": 2}
-		o := TrainOptions{Cohort: NoTables(4), Command: trainertest.Command(), Program: settings, Rounds: 6, Scheme: c.scheme}
+		o := TrainOptions{Cohort: cohort.NoTables(4), Command: trainertest.Command(), Program: settings, Rounds: 6, Scheme: c.scheme}
 		o.Faults = []string{c.fault}
 
 		report, err := Train(t.Context(), o, quietOptions())

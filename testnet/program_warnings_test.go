@@ -12,6 +12,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/trainer"
+	"consilium/testnet/cohort"
 )
 
 // The shares of a batch of 32 are 26, 3 and 3, and the smaller ones become ten.
@@ -27,7 +28,7 @@ def examples(count):
 consilium.fit(torch.nn.Linear(2, 1), examples(160 if number == 1 else 20), test=examples(0 if number == 3 else 20))
 `), 0o600))
 
-	o := TrainOptions{Cohort: NoTables(3), Command: []string{python, script}, Rounds: 3}
+	o := TrainOptions{Cohort: cohort.NoTables(3), Command: []string{python, script}, Rounds: 3}
 	o.Program.Batch = 32
 	var log strings.Builder
 	options := quietOptions()

@@ -16,38 +16,38 @@ import (
 
 // DemoReport has the results of a demonstration. Its fields are a contract of the command line.
 type DemoReport struct {
-	Scheme         string              `json:"scheme"`
-	Trainer        string              `json:"trainer"`
-	Task           string              `json:"task"`
-	Model          string              `json:"model"` // logistic, linear or mlp
-	Hospitals      []string            `json:"hospitals"`
-	Threshold      int                 `json:"threshold"`
-	Bits           int                 `json:"bits"`            // of the Paillier key; 0 without one
-	Key            string              `json:"key"`             // what it is worth
-	Rounds         []RoundResult       `json:"rounds"`          // training rounds, from 1
-	Standardise    *RoundResult        `json:"standardise"`     // round 0
-	Evaluate       *RoundResult        `json:"evaluate"`        // the round after the last, with all its sums
-	AggregateError int64               `json:"aggregate_error"` // of all rounds; must be 0
-	Accuracy       *Comparison         `json:"accuracy"`        // on all test rows
-	AUC            *Comparison         `json:"auc"`
-	MSE            *Comparison         `json:"mse"`
-	SecureMetrics  *Secure             `json:"secure_metrics"` // what the hospitals computed together
-	Features       []string            `json:"features"`       // names of the weights
-	Weights        []float64           `json:"weights"`
-	WeightsMaxDiff float64             `json:"weights_max_diff"`
-	WeightsBound   *float64            `json:"weights_bound"`   // bound of it by fixed point, if known
-	ReplayMaxDiff  *float64            `json:"replay_max_diff"` // of scheme spdz: with the same roundings in the clear, 0
-	Coefficients   []model.Coefficient `json:"coefficients"`    // of a trainer that gives them
-	Rows           []Rows              `json:"rows"`
-	Privacy        *Privacy            `json:"privacy"` // of a run with noise
-	Shares         *SharesResult       `json:"spdz"`    // of scheme spdz
-	Liars          int                 `json:"liars"`   // that the federation tolerates
-	Named          map[string]int      `json:"named"`   // evidence that honest hospitals keep, by the hospital that lied
-	Replay         string              `json:"replay"`  // the command that repeats it
-	Ended          *node.AbortedError  `json:"ended"`   // how the study ended before its end, or null
-	Seed           uint64              `json:"seed"`
-	Seconds        float64             `json:"seconds"`
-	Pauses         QuorumPauses        `json:"pauses"`
+	Scheme         string                 `json:"scheme"`
+	Trainer        string                 `json:"trainer"`
+	Task           string                 `json:"task"`
+	Model          string                 `json:"model"` // logistic, linear or mlp
+	Hospitals      []string               `json:"hospitals"`
+	Threshold      int                    `json:"threshold"`
+	Bits           int                    `json:"bits"`            // of the Paillier key; 0 without one
+	Key            string                 `json:"key"`             // what it is worth
+	Rounds         []RoundResult          `json:"rounds"`          // training rounds, from 1
+	Standardise    *RoundResult           `json:"standardise"`     // round 0
+	Evaluate       *RoundResult           `json:"evaluate"`        // the round after the last, with all its sums
+	AggregateError int64                  `json:"aggregate_error"` // of all rounds; must be 0
+	Accuracy       *htmlreport.Comparison `json:"accuracy"`        // on all test rows
+	AUC            *htmlreport.Comparison `json:"auc"`
+	MSE            *htmlreport.Comparison `json:"mse"`
+	SecureMetrics  *Secure                `json:"secure_metrics"` // what the hospitals computed together
+	Features       []string               `json:"features"`       // names of the weights
+	Weights        []float64              `json:"weights"`
+	WeightsMaxDiff float64                `json:"weights_max_diff"`
+	WeightsBound   *float64               `json:"weights_bound"`   // bound of it by fixed point, if known
+	ReplayMaxDiff  *float64               `json:"replay_max_diff"` // of scheme spdz: with the same roundings in the clear, 0
+	Coefficients   []model.Coefficient    `json:"coefficients"`    // of a trainer that gives them
+	Rows           []Rows                 `json:"rows"`
+	Privacy        *Privacy               `json:"privacy"` // of a run with noise
+	Shares         *SharesResult          `json:"spdz"`    // of scheme spdz
+	Liars          int                    `json:"liars"`   // that the federation tolerates
+	Named          map[string]int         `json:"named"`   // evidence that honest hospitals keep, by the hospital that lied
+	Replay         string                 `json:"replay"`  // the command that repeats it
+	Ended          *node.AbortedError     `json:"ended"`   // how the study ended before its end, or null
+	Seed           uint64                 `json:"seed"`
+	Seconds        float64                `json:"seconds"`
+	Pauses         QuorumPauses           `json:"pauses"`
 
 	exposure study.Exposure
 	training []curve.Report // of a demonstration that ended with a model
@@ -92,9 +92,6 @@ type Dropped struct {
 	Phase string `json:"phase"`
 }
 
-// Comparison has one metric of the joint model, of the pooled one, and of what each hospital learns alone.
-type Comparison = htmlreport.Comparison
-
 // Secure has metrics from securely summed counts, over the hospitals included in the evaluation.
 type Secure struct {
 	Included []string `json:"included"`
@@ -111,16 +108,16 @@ type Rows struct {
 
 // Report has the results of a testnet. Its fields are a contract of the command line.
 type Report struct {
-	Name           string      `json:"name"`
-	Mode           string      `json:"mode"`
-	Checks         []Check     `json:"checks"`
-	Recoveries     []Recovery  `json:"recoveries"`
-	VirtualSeconds *float64    `json:"virtual_seconds"` // in modes virtual and sim
-	Dropouts       int         `json:"dropouts"`        // that the federation tolerates at any time
-	Phases         []PhaseCost `json:"phases"`          // empty for training on shares
-	Started        time.Time   `json:"started"`
-	Version        string      `json:"version"` // of the program
-	Timeline       []Happening `json:"timeline"`
+	Name           string                 `json:"name"`
+	Mode           string                 `json:"mode"`
+	Checks         []htmlreport.Check     `json:"checks"`
+	Recoveries     []htmlreport.Recovery  `json:"recoveries"`
+	VirtualSeconds *float64               `json:"virtual_seconds"` // in modes virtual and sim
+	Dropouts       int                    `json:"dropouts"`        // that the federation tolerates at any time
+	Phases         []htmlreport.PhaseCost `json:"phases"`          // empty for training on shares
+	Started        time.Time              `json:"started"`
+	Version        string                 `json:"version"` // of the program
+	Timeline       []Happening            `json:"timeline"`
 	DemoReport
 
 	// A study with questions or a program has its results here. Rounds then has all its sums, and the fields about a task are empty.
@@ -130,12 +127,6 @@ type Report struct {
 	dictionary *table.Dictionary // of the questions
 }
 
-// Check is a condition that must hold at the end.
-type Check = htmlreport.Check
-
-// Recovery says how long a hospital took, after its fault had ended, to catch up with the others.
-type Recovery = htmlreport.Recovery
-
 // report writes down what was seen, and the verifier's findings unless v is nil.
 func (n *network) report(v *verdict) *Report {
 	n.mu.Lock()
@@ -144,8 +135,8 @@ func (n *network) report(v *verdict) *Report {
 	r := &Report{
 		Name:       s.name,
 		Mode:       s.mode,
-		Checks:     []Check{},
-		Recoveries: append([]Recovery{}, n.recoveries...),
+		Checks:     []htmlreport.Check{},
+		Recoveries: append([]htmlreport.Recovery{}, n.recoveries...),
 		Timeline:   n.timelineEntries(),
 		Phases:     n.phaseCosts(),
 		Dropouts:   s.t.Dropouts,
@@ -238,8 +229,8 @@ func (n *network) addVerdict(r *Report, v *verdict) {
 	}
 }
 
-func (v *verdict) comparison(s *scenario, of func(model.Metrics) *float64) *Comparison {
-	c := &Comparison{
+func (v *verdict) comparison(s *scenario, of func(model.Metrics) *float64) *htmlreport.Comparison {
+	c := &htmlreport.Comparison{
 		Joint:  of(v.metrics.Joint),
 		Pooled: of(v.metrics.Pooled),
 		Whole:  of(v.metrics.Undisturbed),

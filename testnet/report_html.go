@@ -9,7 +9,7 @@ import (
 	"consilium/testnet/standing"
 )
 
-// This file converts the reports of `testnet run` to the input of internal/page, which writes report.html.
+// This file converts the reports of `testnet run` to the input of package htmlreport, which writes report.html.
 
 // Page returns the report as one HTML page without scripts, fonts or requests. failed is the error that ended the run, or nil.
 func (r *Report) Page(failed error) ([]byte, error) { return r.forPage(failed).Page(failed) }
@@ -58,7 +58,7 @@ func (r *Report) forPage(failed error) *htmlreport.Run {
 func (r *LivesReport) Page(failed error) ([]byte, error) {
 	series := htmlreport.Series{
 		Header: htmlreport.Header{Name: r.Name, Replay: r.Replay, Version: r.Version, Hospitals: r.Hospitals, Started: r.Started},
-		Studies: convert(r.Studies, func(s *StudyReport) htmlreport.Study {
+		Studies: convert(r.Studies, func(s *standing.Outcome) htmlreport.Study {
 			return htmlreport.Study{Name: s.Name, State: string(s.State), OK: s.OK(), Seconds: s.Seconds, Faults: standing.FaultsOf(s)}
 		}),
 	}

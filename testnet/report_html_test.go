@@ -24,7 +24,7 @@ func threeHospitals() *Report {
 		Name:           "three <hospitals>",
 		Mode:           Virtual,
 		VirtualSeconds: &virtual,
-		Checks: []Check{{Name: "one set in every round", OK: true, Detail: "in 2 rounds"},
+		Checks: []htmlreport.Check{{Name: "one set in every round", OK: true, Detail: "in 2 rounds"},
 			{Name: "one model everywhere", OK: false, Detail: "east ends with another model"}},
 		DemoReport: DemoReport{
 			Scheme:    "shamir",
@@ -79,15 +79,15 @@ func threeHospitals() *Report {
 		{Round: 3, Included: r.Hospitals}}
 	joint := 0.8125
 	whole := 0.85
-	r.Accuracy = &Comparison{Joint: &joint, Pooled: &whole, Whole: &whole, Local: map[string]*float64{"north": &joint}}
-	r.Phases = []PhaseCost{
+	r.Accuracy = &htmlreport.Comparison{Joint: &joint, Pooled: &whole, Whole: &whole, Local: map[string]*float64{"north": &joint}}
+	r.Phases = []htmlreport.PhaseCost{
 		{Phase: "describe", Seconds: 0.1, Bytes: 1200}, {Phase: "commit", Seconds: 1.21, Bytes: 56_000}, {Phase: "done", Seconds: 0, Bytes: 700},
 	}
 	r.Replay = "hospital-node testnet run three.toml"
 	r.Version = "1.2"
 	r.Started = time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	r.Dropouts = 1
-	r.Recoveries = []Recovery{{Hospital: "north", Fault: "kill:north@1:describe+1", Round: 1, Phase: "describe", Seconds: 0.8}}
+	r.Recoveries = []htmlreport.Recovery{{Hospital: "north", Fault: "kill:north@1:describe+1", Round: 1, Phase: "describe", Seconds: 0.8}}
 	add(3.0, "", 2, "", Begin, "")
 	add(3.1, "north", 2, "", Complete, "")
 	return r
@@ -147,7 +147,7 @@ func TestVerdicts(t *testing.T) {
 		ok       bool
 		timeline []Happening
 		failed   error
-		check    *Check
+		check    *htmlreport.Check
 	}{
 		{"All 4 hospitals were there throughout, and the result is exact.", true, nil, nil, nil},
 		{"north was killed in round 1 and came back a round later; the others went on without it, and the result is exact.", true,
@@ -165,7 +165,7 @@ func TestVerdicts(t *testing.T) {
 				Missing: []string{"north", "west"},
 			}, nil},
 		{"The test did not finish: nothing new for too long.", false, nil, ErrTimeout, nil},
-		{"The hospitals failed this test: a sum of round 1 differs.", false, nil, nil, &Check{
+		{"The hospitals failed this test: a sum of round 1 differs.", false, nil, nil, &htmlreport.Check{
 			Name:   sumsName,
 			Detail: "a sum of round 1 differs",
 		}},
@@ -179,7 +179,7 @@ func TestVerdicts(t *testing.T) {
 			},
 		}
 		if c.check != nil {
-			r.Checks = []Check{*c.check}
+			r.Checks = []htmlreport.Check{*c.check}
 		}
 		if got, ok := r.forPage(c.failed).Verdict(c.failed); got != c.want || ok != c.ok {
 			t.Errorf("got  %s\nwant %s", got, c.want)

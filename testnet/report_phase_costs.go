@@ -5,9 +5,6 @@ import (
 	"consilium/testnet/htmlreport"
 )
 
-// PhaseCost is the cost of a phase, over all rounds together.
-type PhaseCost = htmlreport.PhaseCost
-
 // phaseCost is the cost of a phase for all hospitals. The network's lock guards it.
 type phaseCost struct {
 	seconds float64
@@ -33,13 +30,14 @@ func (h *hospital) enterPhase(next protocol.Phase) {
 }
 
 // phaseCosts returns means over the hospitals, for the phases that occurred.
-func (n *network) phaseCosts() []PhaseCost {
-	costs := []PhaseCost{}
+func (n *network) phaseCosts() []htmlreport.PhaseCost {
+	costs := []htmlreport.PhaseCost{}
 	hospitals := len(n.hospitals) - 1
 	for phase, cost := range n.phases {
 		if cost != (phaseCost{}) {
-			costs = append(costs,
-				PhaseCost{Phase: protocol.Phase(phase).String(), Seconds: cost.seconds / float64(hospitals), Bytes: cost.bytes / int64(hospitals)})
+			costs = append(costs, htmlreport.PhaseCost{
+				Phase: protocol.Phase(phase).String(), Seconds: cost.seconds / float64(hospitals), Bytes: cost.bytes / int64(hospitals),
+			})
 		}
 	}
 	return costs

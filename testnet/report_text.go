@@ -14,6 +14,7 @@ import (
 	"consilium/node/results"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/htmlreport"
 )
 
 // Unlimited is the notice for people who ask tables that are all on one machine.
@@ -118,8 +119,8 @@ func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 	}
 
 	head := []string{"", "patients"}
-	columns := []*Comparison{}
-	for i, c := range []*Comparison{b.Accuracy, b.AUC, b.MSE} {
+	columns := []*htmlreport.Comparison{}
+	for i, c := range []*htmlreport.Comparison{b.Accuracy, b.AUC, b.MSE} {
 		if c != nil {
 			head = append(head, []string{"accuracy", "AUC", "MSE"}[i])
 			columns = append(columns, c)
@@ -128,7 +129,7 @@ func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 
 	joint := b.patientsInARound()
 	rows = [][]string{head}
-	add := func(name string, patients int, value func(*Comparison) *float64) {
+	add := func(name string, patients int, value func(*htmlreport.Comparison) *float64) {
 		row := []string{name, strconv.Itoa(patients)}
 		for _, c := range columns {
 			row = append(row, formatFigure(value(c), c != b.MSE))
@@ -136,10 +137,10 @@ func (b *demoText) comparisonTable() (caption string, rows [][]string) {
 		rows = append(rows, row)
 	}
 	for _, h := range b.Rows {
-		add(h.Name+" alone", h.Train, func(c *Comparison) *float64 { return c.Local[h.Name] })
+		add(h.Name+" alone", h.Train, func(c *htmlreport.Comparison) *float64 { return c.Local[h.Name] })
 	}
-	add("all together", joint, func(c *Comparison) *float64 { return c.Joint })
-	add("in one table", all, func(c *Comparison) *float64 { return c.Pooled })
+	add("all together", joint, func(c *htmlreport.Comparison) *float64 { return c.Joint })
+	add("in one table", all, func(c *htmlreport.Comparison) *float64 { return c.Pooled })
 
 	caption = fmt.Sprintf("On the %d test patients of all hospitals", test)
 	if joint < all {

@@ -32,7 +32,7 @@ func (e *experiment) savedInputs(seed uint64) (*ManifestSaved, error) {
 
 	var saved ManifestSaved
 	if s.cohort != nil && s.cohort.Drafted != "" {
-		text, err := (*cohort.Cohort)(s.cohort).SourceDictionary()
+		text, err := s.cohort.SourceDictionary()
 		if err != nil {
 			return nil, err
 		}
@@ -57,14 +57,14 @@ func (r *manifestReader) savedByOther() ManifestSaved {
 }
 
 // fileCohort reads the hospitals' files. It takes the dictionary of a saved run unless today's draft is the same.
-func (r *manifestReader) fileCohort(ctx context.Context, files []string, hospitals int) (*Cohort, error) {
-	c, err := FileTables(ctx, r.file.Path(r.Study.Dictionary), files, hospitals, r.asked())
+func (r *manifestReader) fileCohort(ctx context.Context, files []string, hospitals int) (*cohort.Cohort, error) {
+	c, err := cohort.FromFiles(ctx, r.file.Path(r.Study.Dictionary), files, hospitals, r.asked())
 	saved := []byte(r.savedByOther().Dictionary)
 	if len(saved) == 0 || r.Study.Dictionary != "" {
 		return c, err
 	}
 	if err == nil {
-		if drafted, _ := (*cohort.Cohort)(c).SourceDictionary(); bytes.Equal(drafted, saved) {
+		if drafted, _ := c.SourceDictionary(); bytes.Equal(drafted, saved) {
 			return c, nil
 		}
 	}
@@ -78,7 +78,7 @@ func (r *manifestReader) fileCohort(ctx context.Context, files []string, hospita
 	if err := os.WriteFile(dictionary, saved, 0o600); err != nil {
 		return nil, err
 	}
-	return FileTables(ctx, dictionary, files, hospitals, r.asked())
+	return cohort.FromFiles(ctx, dictionary, files, hospitals, r.asked())
 }
 
 // savedPack returns the pack whose method a saved run keeps, or nil.

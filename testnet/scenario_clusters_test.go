@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/testnet/cohort"
 )
 
 // TestClustersAreDealtWhole deals one table whose 20 patients have three rows each, and a number that is a text.
@@ -20,8 +21,8 @@ func TestClustersAreDealtWhole(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 
 	for _, question := range []string{"lmer(y ~ x + (1 | animal))", "lm(y ~ x, cluster = animal)"} {
-		asked := Asked{Variables: []string{"y", "x", "animal"}, questions: []string{question}}
-		c, err := FileTables(t.Context(), "", []string{file}, 4, asked)
+		asked := cohort.Asked{Variables: []string{"y", "x", "animal"}, Questions: []string{question}}
+		c, err := cohort.FromFiles(t.Context(), "", []string{file}, 4, asked)
 		require.NoError(t, err)
 
 		owner := map[float64]int{}

@@ -11,6 +11,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 )
 
 // stalling is the workload counting, in which hospital 1 stands still for five seconds before it deals in round 2.
@@ -33,7 +34,7 @@ func (*stalling) hookNode(h *hospital, _ *inProcessNode, o *job.Options) {
 // Only the planned faults decide who is in a sum, also on a machine that stalls.
 func TestAStalledHospitalStaysInTheSum(t *testing.T) {
 	const kill = "kill:4@1:describe+1"
-	s := newScenario(NoTables(4).Names, protocol.SchemeShamir)
+	s := newScenario(cohort.NoTables(4).Names, protocol.SchemeShamir)
 	s.mode = Virtual
 	s.workload = &stalling{counting{aggregation: aggregation{s}}}
 	settings := study.Study{

@@ -8,7 +8,6 @@ import (
 	"consilium/node"
 	"consilium/node/roster"
 	"consilium/paillier"
-	"consilium/protocol"
 	"consilium/testnet/cohort"
 	"consilium/testnet/rig"
 )
@@ -69,9 +68,6 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 	return f, s.provideScript(f)
 }
 
-// Member is a hospital with a home on this machine.
-type Member = rig.Member
-
 // homeSettings returns the settings of every home. If nodes run in this process, addresses are found at run time, and rows are in
 // memory.
 func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
@@ -115,17 +111,7 @@ func (s *scenario) tableFiles(dir string) ([]string, error) {
 	case s.cohort.Tables == nil:
 		s.files = make([]string, len(s.hospitals))
 	default:
-		s.files, err = (*cohort.Cohort)(s.cohort).WriteTables(dir)
+		s.files, err = s.cohort.WriteTables(dir)
 	}
 	return s.files, err
-}
-
-// MakeHomes makes a home for each hospital in a folder, with its key and its settings.
-func MakeHomes(dir string, settings []node.Settings) (members []Member, err error) {
-	return rig.MakeHomes(dir, settings)
-}
-
-// SignedRoster returns a roster that all its members have signed. key may be nil.
-func SignedRoster(federation string, members []Member, t protocol.Thresholds, key *paillier.ThresholdKey) (*roster.Roster, error) {
-	return rig.SignedRoster(federation, members, t, key)
 }

@@ -9,12 +9,8 @@ import (
 	"consilium/testnet/rig"
 )
 
-// TestKeyBits is the length of a testnet's built-in Paillier key, if no other is chosen. The key is short and its factors are
-// published, so it protects nothing.
-const TestKeyBits = rig.TestKeyBits
-
-// defaultKeyBits is TestKeyBits, except in this package's tests.
-var defaultKeyBits = TestKeyBits
+// defaultKeyBits is rig.TestKeyBits, except in this package's tests.
+var defaultKeyBits = rig.TestKeyBits
 
 // dealKey deals the key that the scheme needs: the published one of that length, or a fresh one.
 func (s *scenario) dealKey() (err error) {
@@ -39,16 +35,10 @@ func (s *scenario) dealKey() (err error) {
 		return err
 	}
 
-	public, shares, err := DealKey(bits, fresh, paillier.InsecureTestBits, holders, k)
+	public, shares, err := rig.DealKey(bits, fresh, paillier.InsecureTestBits, holders, k)
 	if err != nil {
 		return err
 	}
 	s.key, err = rig.NewKey(public, shares, !fresh)
 	return err
-}
-
-// DealKey shares a Paillier key among holders, of whom k can decrypt: the published test key of that length, or a fresh key, whose
-// length must not be below least.
-func DealKey(bits int, fresh bool, least, holders, k int) (*paillier.ThresholdKey, []*paillier.KeyShare, error) {
-	return rig.DealKey(bits, fresh, least, holders, k)
 }

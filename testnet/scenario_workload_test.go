@@ -11,6 +11,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 )
 
 // counting is a kind of study that only this test knows. In each of its rounds every hospital adds its own number.
@@ -41,7 +42,7 @@ func (countingWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 func TestNewKindOfWorkload(t *testing.T) {
 	long.SkipIfShort(t)
 
-	s := newScenario(NoTables(4).Names, protocol.SchemeShamir)
+	s := newScenario(cohort.NoTables(4).Names, protocol.SchemeShamir)
 	c := &counting{aggregation: aggregation{s}}
 	s.mode = Virtual
 	s.workload = c

@@ -9,6 +9,7 @@ import (
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
+	"consilium/testnet/input"
 )
 
 // Hospitals drop out of a training on shares at any point, and return or not. The model is that of the training in the clear, and
@@ -119,7 +120,7 @@ func TestSharesFaultsThatCannotBe(t *testing.T) {
 		"wrong-share:east@2:open": "kill, pause and disconnect",
 	} {
 		_, err := run(t, DemoOptions{Scheme: "spdz", Rounds: 7, Faults: []string{fault}})
-		input := (*InputError)(nil)
+		input := (*input.Error)(nil)
 		if !errors.As(err, &input) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", fault, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/spdz"
 	"consilium/protocol/spdz/learning"
+	"consilium/testnet/htmlreport"
 )
 
 // SharesResult describes a training on shares.
@@ -196,7 +197,7 @@ func (t *sharedTraining) amendReport(n *network, report *Report) {
 	}
 	s.Rounds, s.RoundsPerEpoch, s.BytesPerEpoch = r.attempts.Cost()
 	report.Shares = s
-	report.Phases = []PhaseCost{}
+	report.Phases = []htmlreport.PhaseCost{}
 }
 
 // finite returns nil for values that are not finite, which JSON cannot hold.

@@ -9,6 +9,8 @@ import (
 	"consilium/node/study"
 	"consilium/paillier"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
+	"consilium/testnet/input"
 	"consilium/testnet/rig"
 )
 
@@ -23,11 +25,11 @@ type Sums struct {
 
 // Run returns the last state, which all hospitals must reach, and the largest difference between an opened sum and the plain one.
 func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64, err error) {
-	sc := newScenario(NoTables(len(s.Works)).Names, s.Study.Scheme)
+	sc := newScenario(cohort.NoTables(len(s.Works)).Names, s.Study.Scheme)
 	sc.name = s.Study.Name
 	sc.workload = givenWorks{aggregation{sc}, s.Works}
 	if err := sc.makeStudy(len(s.Works), s.Study, func(string) ([]byte, error) { return nil, errors.New("no task file") }); err != nil {
-		return nil, 0, &InputError{Cause: err}
+		return nil, 0, &input.Error{Cause: err}
 	}
 	if s.Key != nil {
 		if sc.key, err = rig.NewKey(s.Key, s.Shares, false); err != nil {

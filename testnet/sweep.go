@@ -42,15 +42,12 @@ type SweepOptions struct {
 	Dropouts []int
 }
 
-// SweepReport holds the results of a sweep. Its JSON form is a contract of the command line.
-type SweepReport = sweep.Report
-
 // ErrNoQuorum says that no run of a sweep has finished, because too few hospitals were online together.
 var ErrNoQuorum = errors.New("quorum not reached")
 
 // Sweep simulates the study of a manifest for each of its absence rates and seeds. Paths are relative to the current folder, and a
 // hospital without a name is named after its table. If no run finishes, Sweep returns the report with an error.
-func Sweep(ctx context.Context, m Manifest, opt SweepOptions) (*SweepReport, error) {
+func Sweep(ctx context.Context, m Manifest, opt SweepOptions) (*sweep.Report, error) {
 	m.Members = slices.Clone(m.Members)
 	for i, member := range m.Members {
 		m.Members[i].Name = cmp.Or(member.Name, cohort.HospitalName(member.Data))
@@ -60,10 +57,10 @@ func Sweep(ctx context.Context, m Manifest, opt SweepOptions) (*SweepReport, err
 
 // SweepFile is Sweep for a manifest in a file. It returns nil and no error if the manifest has no key of absences in time, or if it is a
 // saved run that nodes are to replay. Both are for [Run].
-func SweepFile(ctx context.Context, manifest string, opt SweepOptions) (*SweepReport, error) {
+func SweepFile(ctx context.Context, manifest string, opt SweepOptions) (*sweep.Report, error) {
 	m, file, err := decodeManifest(manifest)
 	if err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	if m.timedKey() == "" || opt.Mode == Virtual && m.Replay != nil {
 		return nil, nil
@@ -71,19 +68,19 @@ func SweepFile(ctx context.Context, manifest string, opt SweepOptions) (*SweepRe
 	return runSweep(ctx, m, file, opt)
 }
 
-func runSweep(ctx context.Context, m Manifest, file input.File, opt SweepOptions) (*SweepReport, error) {
+func runSweep(ctx context.Context, m Manifest, file input.File, opt SweepOptions) (*sweep.Report, error) {
 	opt.Mode = cmp.Or(opt.Mode, Sim)
 	timing := newTiming(m, file)
 	s, err := planSweep(m, timing, opt.Mode)
 	if err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 
 	for _, c := range opt.choices() {
 		e := newExperiment(ctx, withChoice(m, c), timing, opt)
 		defer e.close()
 		if err := e.plan(c); err != nil {
-			return nil, &InputError{Cause: err}
+			return nil, &input.Error{Cause: err}
 		}
 		s.Variants = append(s.Variants, sweep.Variant{Experiment: e, Choice: c})
 	}
@@ -232,7 +229,7 @@ func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
 
 	s, err := prepare()
 	if err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	return s, nil
 }
@@ -286,7 +283,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		f.Saved = &sweep.Saved{Sets: e.Replay.Sets, State: e.Replay.State, WhyOtherState: e.whyOtherState(e.file)}
 	}
 	if err := e.timing.Complete(f, s.names(), away); err != nil {
-		return nil, &InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 
 	if s.cohort != nil {
@@ -369,7 +366,7 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 		Output: func(party protocol.Party) string { return run.lastOutputOf(max(party, 1)) },
 	}
 	for i := range x.Tables {
-		p.Tests = append(p.Tests, x.testRows(i, x.Seed, x.draw))
+		p.Tests = append(p.Tests, x.TestRows(i, x.Seed, x.draw))
 	}
 	return p.Open(ctx), nil
 }

@@ -17,10 +17,13 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/trainer/trainertest"
+	"consilium/testnet/htmlreport"
+	"consilium/testnet/input"
+	"consilium/testnet/sweep"
 )
 
 // sweepInto runs the sweep of a manifest's file, or one shard of it.
-func sweepInto(t *testing.T, dir, manifest string, shard ...int) *SweepReport {
+func sweepInto(t *testing.T, dir, manifest string, shard ...int) *sweep.Report {
 	t.Helper()
 	opt := SweepOptions{Dir: dir}
 	if shard != nil {
@@ -162,7 +165,7 @@ func replays(t *testing.T, manifest string, others map[string]string) string {
 
 	report, err := Run(t.Context(), filepath.Join(dir, "runs", "away-0.3-seed-1.toml"), Virtual, silent())
 	require.NoError(t, err)
-	if !slices.ContainsFunc(report.Checks, func(c Check) bool { return c.OK && strings.Contains(c.Name, "simulated run") }) {
+	if !slices.ContainsFunc(report.Checks, func(c htmlreport.Check) bool { return c.OK && strings.Contains(c.Name, "simulated run") }) {
 		t.Errorf("the checks are %+v, want one that compares with the simulated run", report.Checks)
 	}
 	return dir
@@ -291,7 +294,7 @@ func TestABadSweepNamesItsLine(t *testing.T) {
 	} {
 		file := write(t, manifest, map[string]string{"bad.csv": "hospital,from,to\neast,1,2\neast,3,soon\n"})
 		_, err := SweepFile(t.Context(), file, SweepOptions{})
-		if input := (*InputError)(nil); !errors.As(err, &input) || !strings.Contains(err.Error(), want) {
+		if input := (*input.Error)(nil); !errors.As(err, &input) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got %v, want an input error with %q", manifest, err, want)
 		}
 	}
@@ -321,7 +324,7 @@ func TestAProgramHasItsDeadlineAndItsCurveInBothModes(t *testing.T) {
 	command := strings.Join(convert(trainertest.Command(), words.Shell), " ")
 	for _, mode := range []string{Sim, Virtual} {
 		dir := t.TempDir()
-		run := func(step string) (*SweepReport, error) {
+		run := func(step string) (*sweep.Report, error) {
 			manifest := fmt.Sprintf("step = %q\nruns = 1\nprogram = %q\n[study]\nrounds = 2\ndeadlines = {training = 200}\n", step, command)
 			return SweepFile(t.Context(), write(t, manifest, nil), SweepOptions{Dir: dir, Mode: mode})
 		}

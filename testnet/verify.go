@@ -13,12 +13,13 @@ import (
 	"consilium/node/rounds"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/htmlreport"
 	"consilium/testnet/reference"
 )
 
 // verdict has the findings of the verifier. The verifier knows all hospitals' rows, which no hospital does.
 type verdict struct {
-	checks         []Check
+	checks         []htmlreport.Check
 	sums           []protocol.Vector // that were opened, unless a task was trained
 	state          []byte            // that follows from them
 	aggregateError int64             // largest difference between an opened sum and the plain one
@@ -35,7 +36,7 @@ type verdict struct {
 
 // check records a check, and reports whether it passed. wrong lists the violations; fine is the detail to show if there are none.
 func (v *verdict) check(name string, wrong []string, fine string) bool {
-	c := Check{Name: name, OK: len(wrong) == 0, Detail: fine}
+	c := htmlreport.Check{Name: name, OK: len(wrong) == 0, Detail: fine}
 	if !c.OK {
 		c.Detail = strings.Join(wrong, "; ")
 	}

@@ -10,6 +10,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/protocol"
+	"consilium/testnet/htmlreport"
 )
 
 // damage is a change that the verifier must find, with the expected message.
@@ -123,7 +124,7 @@ func TestVerifierChecksEarlyEnds(t *testing.T) {
 		if err != nil || v.noModel != nil {
 			t.Fatal(err, v.noModel)
 		}
-		i := slices.IndexFunc(v.checks, func(check Check) bool { return !check.OK })
+		i := slices.IndexFunc(v.checks, func(check htmlreport.Check) bool { return !check.OK })
 		if (i >= 0) != (c.want != "") || i >= 0 && !strings.Contains(v.checks[i].Detail, c.want) {
 			t.Errorf("%s: %+v", c.name, v.checks)
 		}

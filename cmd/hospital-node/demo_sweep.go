@@ -14,6 +14,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/curve"
 	"consilium/testnet"
+	"consilium/testnet/sweep"
 )
 
 // sweepFlags are the arguments of demo and sim that are about absences in time.
@@ -90,7 +91,7 @@ func refuseRateAsDrop(drops []string) error {
 	return nil
 }
 
-func runDemoSweep(ctx context.Context, a *cli.App, d *design, m testnet.Manifest) (*testnet.SweepReport, error) {
+func runDemoSweep(ctx context.Context, a *cli.App, d *design, m testnet.Manifest) (*sweep.Report, error) {
 	opt, err := sweepOptions(a, d.out, d.sweep.shard)
 	if err != nil {
 		return nil, err
@@ -149,7 +150,7 @@ func sweepProgress(a *cli.App, now func() time.Time) func(done, total int) {
 }
 
 // printSweep prints the report of a sweep, if there is one, and returns the command's error.
-func printSweep(ctx context.Context, a *cli.App, report *testnet.SweepReport, out string, err error) error {
+func printSweep(ctx context.Context, a *cli.App, report *sweep.Report, out string, err error) error {
 	a.Screen().Clear()
 	switch {
 	case ctx.Err() != nil && out != "":

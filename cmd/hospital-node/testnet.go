@@ -13,6 +13,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/testnet"
+	"consilium/testnet/sweep"
 )
 
 func newTestnet(a *cli.App) *cobra.Command {
@@ -114,7 +115,7 @@ func runTestnet(ctx context.Context, a *cli.App, f *testnetFlags, given func(fla
 
 // runManifestSweep runs a manifest with absences in time, and returns nil for any other. A sweep may take hours, so it has a time
 // limit only if one is given.
-func runManifestSweep(ctx context.Context, a *cli.App, f *testnetFlags, limited bool) (*testnet.SweepReport, error) {
+func runManifestSweep(ctx context.Context, a *cli.App, f *testnetFlags, limited bool) (*sweep.Report, error) {
 	opt, err := sweepOptions(a, f.out, f.shard)
 	if err != nil {
 		return nil, err

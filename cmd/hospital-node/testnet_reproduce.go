@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"consilium/cmd/hospital-node/internal/cli"
-	"consilium/testnet"
 	"consilium/testnet/poster"
+	"consilium/testnet/rig"
 )
 
 type reproduceFlags struct {
@@ -56,7 +56,7 @@ func newReproduce(a *cli.App) *cobra.Command {
 	flags.IntVar(
 		&f.Bits,
 		"bits",
-		testnet.TestKeyBits,
+		rig.TestKeyBits,
 		"length of the Paillier key; below 2048 it is a published, insecure one; xor defaults to 3072",
 	)
 	flags.Float64Var(&f.Eta, "eta", 0, "learning rate, instead of the table's")

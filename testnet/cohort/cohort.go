@@ -19,7 +19,7 @@ import (
 //go:embed dictionaries/*.toml
 var dictionaries embed.FS
 
-// Cohort has the hospitals of a demonstration with their rows. It converts to testnet.Cohort.
+// Cohort has the hospitals of a demonstration with their rows.
 type Cohort struct {
 	Dictionary *table.Dictionary
 	Drafted    string   // what the dictionary says, if it was drafted from the tables

@@ -19,7 +19,7 @@ import (
 	"consilium/testnet/input"
 )
 
-// Asked says what the questions refer to, so that mistakes in other columns can be ignored. It converts from testnet.Asked.
+// Asked says what the questions refer to, so that mistakes in other columns can be ignored.
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
 	Questions  []string // as they are written, for the variables that group rows

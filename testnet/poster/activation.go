@@ -15,7 +15,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/protocol/spdz"
-	"consilium/testnet"
+	"consilium/testnet/input"
 )
 
 // This file is `hospital-node model activation`. B is the larger end of the interval, and t = x/B the polynomial's variable.
@@ -64,7 +64,7 @@ type bitsReport struct {
 func Activation(opt ActivationOptions) (*ActivationReport, error) {
 	r, err := opt.find()
 	if err != nil {
-		return nil, &testnet.InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	return r, opt.write(r)
 }
@@ -177,7 +177,7 @@ func (f ActivationOptions) write(r *ActivationReport) error {
 		return nil
 	}
 	if err := os.MkdirAll(f.Out, 0o755); err != nil {
-		return &testnet.InputError{Cause: err}
+		return &input.Error{Cause: err}
 	}
 	drawings := activationFigures(r.approximation)
 	for _, name := range slices.Sorted(maps.Keys(drawings)) {

@@ -14,7 +14,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/figure"
 	"consilium/internal/base/htmlpage"
-	"consilium/testnet"
+	"consilium/testnet/input"
 )
 
 // This file is `hospital-node reproduce all`, which runs the poster's experiments and collects them on one page.
@@ -53,10 +53,10 @@ func (s shown) Table() htmlpage.Table {
 // runAll runs one experiment after the other. An interrupted run leaves a page of the finished ones.
 func runAll(ctx context.Context, opt Options) (any, string, error) {
 	if opt.Out == "" {
-		return nil, "", &testnet.InputError{Cause: errors.New("name a folder for the report with --out DIR")}
+		return nil, "", &input.Error{Cause: errors.New("name a folder for the report with --out DIR")}
 	}
 	if opt.Iterations != 0 || opt.Eta != 0 {
-		return nil, "", &testnet.InputError{Cause: errors.New("--eta and --iterations only apply to a single experiment; all runs each with its defaults")}
+		return nil, "", &input.Error{Cause: errors.New("--eta and --iterations only apply to a single experiment; all runs each with its defaults")}
 	}
 	began := time.Now()
 	r := &allReport{

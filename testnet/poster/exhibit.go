@@ -15,7 +15,7 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/figure"
 	"consilium/internal/base/strict"
-	"consilium/testnet"
+	"consilium/testnet/input"
 )
 
 // Exhibit is an experiment that has run. `hospital-node reproduce --json` prints its JSON, which is a contract.
@@ -103,11 +103,11 @@ func Run(ctx context.Context, name string, opt Options) (report any, text string
 		if nearest := strict.Nearest(name, Names()); nearest != "" {
 			message += fmt.Sprintf("; did you mean %s?", nearest)
 		}
-		return nil, "", &testnet.InputError{Cause: errors.New(message)}
+		return nil, "", &input.Error{Cause: errors.New(message)}
 	}
 	if opt.Out != "" { // before a computation that may take an hour
 		if err := os.MkdirAll(opt.Out, 0o755); err != nil {
-			return nil, "", &testnet.InputError{Cause: err}
+			return nil, "", &input.Error{Cause: err}
 		}
 	}
 	if name == everything {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"consilium/model"
-	"consilium/testnet"
+	"consilium/testnet/input"
 )
 
 // ExplosionsOptions say which of the poster's figures to compute.
@@ -93,7 +93,7 @@ type explosions struct {
 func Explosions(ctx context.Context, opt ExplosionsOptions, shared []ExplosionRun) (*ExplosionsReport, error) {
 	x, err := loadExplosions(opt)
 	if err != nil {
-		return nil, &testnet.InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	report := &ExplosionsReport{Rows: x.train.Rows(), TestRows: x.test.Rows()}
 

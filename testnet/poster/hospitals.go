@@ -12,7 +12,7 @@ import (
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/interactive"
-	"consilium/testnet"
+	"consilium/testnet/rig"
 )
 
 // This file has the three hospitals on which the experiments run their multi-party computations, and their Paillier key.
@@ -38,7 +38,7 @@ func dealKey(bits int, fresh bool) (*key, error) {
 	if fresh {
 		worth = fmt.Sprintf("A key of %d bits, dealt in this process, which knows its factors", bits)
 	}
-	public, shares, err := testnet.DealKey(bits, fresh, paillier.MinBits, parties, threshold)
+	public, shares, err := rig.DealKey(bits, fresh, paillier.MinBits, parties, threshold)
 	return &key{public, shares, worth}, err
 }
 
@@ -63,11 +63,11 @@ func openComputers(logger *slog.Logger) (_ *computers, err error) {
 	for i := range parties {
 		settings = append(settings, node.Settings{Name: fmt.Sprintf("hospital-%d", i+1), Listen: listen})
 	}
-	members, err := testnet.MakeHomes(c.dir, settings)
+	members, err := rig.MakeHomes(c.dir, settings)
 	if err != nil {
 		return nil, err
 	}
-	roster, err := testnet.SignedRoster("poster", members, protocol.Thresholds{Dropouts: protocol.MostDropouts(parties, 0)}, nil)
+	roster, err := rig.SignedRoster("poster", members, protocol.Thresholds{Dropouts: protocol.MostDropouts(parties, 0)}, nil)
 	if err != nil {
 		return nil, err
 	}

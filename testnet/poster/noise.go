@@ -10,6 +10,7 @@ import (
 	"consilium/model"
 	"consilium/model/privacy"
 	"consilium/testnet"
+	"consilium/testnet/input"
 )
 
 // noiseExhibit is `reproduce noise`, which shows how much accuracy differential privacy costs the task heart, by epsilon and number of
@@ -52,7 +53,7 @@ var (
 
 func runNoise(ctx context.Context, opt Options) (Exhibit, error) {
 	if opt.Data == "" {
-		return nil, &testnet.InputError{
+		return nil, &input.Error{
 			Cause: errors.New("name the folder with heart's files with --data DIR; `hospital-node data get heart` gets them"),
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"consilium/internal/base/processor"
 	"consilium/protocol/interactive"
 	"consilium/protocol/spdz"
-	"consilium/testnet"
+	"consilium/testnet/input"
 	"consilium/testnet/poster/garbled"
 )
 
@@ -41,7 +41,7 @@ type PredictionsReport struct {
 func Predictions(ctx context.Context, data string, patients int, logger *slog.Logger) (*PredictionsReport, error) {
 	t, err := loadTables(data)
 	if err != nil {
-		return nil, &testnet.InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	training := continued{features: t.test.X.Cols - 1, rate: 0.01, steps: 100}
 	alone, state, err := training.inTheClear(t.rows, false)

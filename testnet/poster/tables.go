@@ -15,12 +15,14 @@ import (
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/testnet"
+	"consilium/testnet/input"
+	"consilium/testnet/rig"
 )
 
 // TablesOptions say which cells of the poster's tables to compute.
 type TablesOptions struct {
 	Data        string // folder with diabetes442.csv, or the folder above it
-	Bits        int    // of the Paillier key; 0: testnet.TestKeyBits
+	Bits        int    // of the Paillier key; 0: rig.TestKeyBits
 	Settings    []Setting
 	AsPublished bool // count hospital 1 twice, as the authors' code did
 	Logger      *slog.Logger
@@ -59,9 +61,9 @@ type Cell struct {
 func Tables(ctx context.Context, opt TablesOptions) (*TablesReport, error) {
 	experiment, err := loadTables(opt.Data)
 	if err != nil {
-		return nil, &testnet.InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
-	report := &TablesReport{Bits: cmp.Or(opt.Bits, testnet.TestKeyBits), Cells: []Cell{}}
+	report := &TablesReport{Bits: cmp.Or(opt.Bits, rig.TestKeyBits), Cells: []Cell{}}
 	if experiment.key, err = dealKey(report.Bits, report.Bits >= paillier.MinBits); err != nil {
 		return nil, err
 	}
@@ -127,7 +129,7 @@ func exists(path string) bool {
 func (t *tables) setting(ctx context.Context, opt TablesOptions, setting Setting, report *TablesReport) error {
 	training := continued{features: t.test.X.Cols - 1, rate: setting.Eta, steps: setting.Iterations}
 	if err := training.validate(); err != nil {
-		return &testnet.InputError{Cause: err}
+		return &input.Error{Cause: err}
 	}
 	ctx, fail := context.WithCancelCause(ctx)
 	defer fail(nil)

@@ -15,7 +15,7 @@ import (
 	"consilium/paillier"
 	"consilium/paillier/testkey"
 	"consilium/protocol/interactive"
-	"consilium/testnet"
+	"consilium/testnet/input"
 	"consilium/testnet/poster/cdn"
 )
 
@@ -78,11 +78,11 @@ func xorNetwork(iterations int) cdn.Network {
 func XOR(ctx context.Context, opt XOROptions) (*XORReport, error) {
 	network := xorNetwork(opt.Iterations)
 	if opt.Iterations > maxXORIterations {
-		return nil, &testnet.InputError{Cause: fmt.Errorf("--iterations %d: at most %d; 50 are enough for 999 of 1,000 seeds",
+		return nil, &input.Error{Cause: fmt.Errorf("--iterations %d: at most %d; 50 are enough for 999 of 1,000 seeds",
 			opt.Iterations, maxXORIterations)}
 	}
 	if err := network.Validate(); err != nil {
-		return nil, &testnet.InputError{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 	x := &xor{opt: opt, network: network, report: &XORReport{Inputs: zerosAndOnes(network.Inputs), Hidden: network.Hidden}}
 	if err := x.deal(); err != nil {
@@ -135,7 +135,7 @@ func (x *xor) deal() (err error) {
 		bits = lengths[min(at, len(lengths)-1)]
 	}
 	if bits < need {
-		return &testnet.InputError{Cause: fmt.Errorf("%d iterations take a key of %d bits or more, not %d", x.network.Iterations, need,
+		return &input.Error{Cause: fmt.Errorf("%d iterations take a key of %d bits or more, not %d", x.network.Iterations, need,
 			bits)}
 	}
 	if x.key, err = dealKey(bits, x.opt.Bits >= paillier.MinBits); err != nil {

@@ -13,7 +13,7 @@ import (
 	"consilium/testnet/input"
 )
 
-// TestKeyBits is the default length of the published Paillier key.
+// TestKeyBits is the default length of the published Paillier key. The key is short and its factors are known, so it protects nothing.
 const TestKeyBits = 1024
 
 // Key is the threshold Paillier key of a testnet, from a trusted dealer. This process holds all shares, so it hides nothing from

@@ -21,6 +21,7 @@ import (
 	"consilium/node/service"
 	"consilium/node/store"
 	"consilium/testnet"
+	"consilium/testnet/input"
 )
 
 // Exit codes are a contract of the command line.
@@ -104,7 +105,7 @@ func exitCode(err error) int {
 		return exitQuorum
 	case As[*testnet.QuorumError](err) || As[*job.QuorumError](err) || As[*AbsentError](err) || As[*NotJoinedError](err):
 		return exitQuorum
-	case As[*usageError](err) || As[*testnet.InputError](err) || As[*service.WrongError](err) || As[*store.DamagedError](err) ||
+	case As[*usageError](err) || As[*input.Error](err) || As[*service.WrongError](err) || As[*store.DamagedError](err) ||
 		As[*rounds.DiffersError](err) || As[*rounds.SetError](err) || As[*node.RemovedError](err) || is(store.ErrInUse) ||
 		is(node.ErrNoHome) || As[*home.InputError](err):
 		return exitInput

@@ -13,7 +13,7 @@ import (
 	"consilium/node/identity"
 	"consilium/node/invitation"
 	"consilium/node/tables"
-	"consilium/testnet"
+	"consilium/testnet/rig"
 )
 
 // withoutStudy refuses flags that only apply to one study.
@@ -56,7 +56,7 @@ func runService(ctx context.Context, a *cli.App, f *runFlags) (*daemon.Report, e
 	}
 
 	// control is the link to a testnet that has started this process and injects its faults. Without --control it does nothing.
-	control, err := testnet.JoinControl(f.control)
+	control, err := rig.JoinControl(f.control)
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}

@@ -31,7 +31,7 @@ import (
 	"consilium/node/tables"
 	"consilium/protocol"
 	"consilium/protocol/spdz/learning"
-	"consilium/testnet"
+	"consilium/testnet/rig"
 )
 
 type runFlags struct {
@@ -130,7 +130,7 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 	}
 
 	// control is the link to a testnet that has started this process and injects its faults. Without --control it does nothing.
-	control, err := testnet.JoinControl(f.control)
+	control, err := rig.JoinControl(f.control)
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}

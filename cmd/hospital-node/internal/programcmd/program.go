@@ -20,7 +20,7 @@ import (
 	"consilium/node/trainer"
 	"consilium/node/trainer/packcheck"
 	"consilium/node/trainer/scriptpack"
-	"consilium/testnet"
+	"consilium/testnet/cohort"
 )
 
 // New returns the command `program`.
@@ -171,7 +171,7 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	var parsed []*table.Table
 	if f.table != "" {
 		exports = []string{f.table}
-		whole, err := testnet.FileTables(ctx, f.dictionary, exports, 1, testnet.Asked{Strict: true, Encoding: f.Encoding})
+		whole, err := cohort.FromFiles(ctx, f.dictionary, exports, 1, cohort.Asked{Strict: true, Encoding: f.Encoding})
 		if err != nil {
 			return nil, err
 		}
