@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/analysis"
 	"consilium/model/analysis/result"
 	"consilium/model/curve"
 	"consilium/model/localfit"
@@ -44,7 +43,7 @@ func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
 		unit = "row"
 	}
 	rows := [][]string{{"", unit + "s"}}
-	var models []analysis.Evaluation
+	var models []curve.Point
 	total := 0
 	alone := network.Baseline()
 	for i, own := range ask.Tables {
@@ -66,7 +65,7 @@ func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
 
 // describeBetterAlone names the hospital whose own model is clearly better than the joint one, or returns "". alone has a model for
 // each hospital.
-func (ask AskOptions) describeBetterAlone(alone []analysis.Evaluation, joint analysis.Evaluation) string {
+func (ask AskOptions) describeBetterAlone(alone []curve.Point, joint curve.Point) string {
 	// The second term is the largest standard error of a proportion, so that few test patients raise no alarm.
 	margin := max(0.03, 0.5/math.Sqrt(float64(joint.Tested)))
 
@@ -95,7 +94,7 @@ func (ask AskOptions) describeBetterAlone(alone []analysis.Evaluation, joint ana
 }
 
 // addMetrics adds a column for each metric of the last model. The first row is the head, and each other belongs to a model.
-func addMetrics(rows [][]string, models []analysis.Evaluation) {
+func addMetrics(rows [][]string, models []curve.Point) {
 	for _, metric := range comparedMetrics {
 		if _, isMeasured := models[len(models)-1].Metrics[metric.name]; !isMeasured {
 			continue

@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
+	"consilium/model/curve"
 	"consilium/model/nnetcall"
 	"consilium/model/table"
 	"consilium/node/rounds"
@@ -36,7 +37,7 @@ func (q *questions) comparePrivately(ctx context.Context) string {
 		unit = "row"
 	}
 	rows := [][]string{{"", unit + "s"}}
-	var models []analysis.Evaluation
+	var models []curve.Point
 	total := 0
 	for i, own := range q.Tables {
 		examples := exact.EvaluateHere(known, own)[0].Examples

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"weak"
 
+	"consilium/model/curve"
 	"consilium/model/optimiser"
 	"consilium/model/table"
 )
@@ -132,7 +133,7 @@ func TestACacheEndsWithItsTraining(t *testing.T) {
 func TestEvaluateChosenRepeatsTheBestRound(t *testing.T) {
 	tables := invented()
 	all := carrying(t, `nnet(died ~ age + sex, hidden = 4, rounds = 30, rate = 2, best = "loss")`)
-	byRound := map[int]Evaluation{}
+	byRound := map[int]curve.Point{}
 	known := learnUntil(t, all, tables, func(known Known) bool {
 		e := all.EvaluateHere(known, tables[0])[0]
 		byRound[e.Round] = e

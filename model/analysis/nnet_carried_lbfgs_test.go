@@ -15,6 +15,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/curve"
 	"consilium/model/optimiser"
 	"consilium/model/table"
 )
@@ -235,8 +236,8 @@ func TestAnInformedModelReplacesTheBestWithoutAVote(t *testing.T) {
 	}
 
 	before := trainUpTo(12)
-	if after := trainUpTo(13); before.BestRound > 10 || after.BestRound != 11 || after.votes != before.votes {
-		t.Errorf("the best round goes from %d to %d with %d votes, want to 11 with none", before.BestRound, after.BestRound, after.votes-before.votes)
+	if after := trainUpTo(13); before.BestRound > 10 || after.BestRound != 11 || after.progress.Votes != before.progress.Votes {
+		t.Errorf("the best round goes from %d to %d with %d votes, want to 11 with none", before.BestRound, after.BestRound, after.progress.Votes-before.progress.Votes)
 	}
 }
 
@@ -263,13 +264,13 @@ func TestARegressionKeepsTheBestModelThatAllHaveTested(t *testing.T) {
 
 		all, known = trainWith(t, "ill ~ a + b + c"+options, tables, fourthAway(9, math.MaxInt))
 		training := all.Trainings(known)[0]
-		best := slices.MinFunc(training.Curve[:8], func(a, b Evaluation) int { return int(math.Copysign(1, a.Metrics["loss"]-b.Metrics["loss"])) })
+		best := slices.MinFunc(training.Curve[:8], func(a, b curve.Point) int { return int(math.Copysign(1, a.Metrics["loss"]-b.Metrics["loss"])) })
 		kept := all.EvaluateKept(known, tables[3])[0]
 		last := len(training.Curve) - 1
 		if training.Other == nil || training.BestRound != last || len(kept) != 2 || kept[0].Round != last || kept[1].Round != best.Round {
 			t.Errorf("%s: the models are %+v, want those of the rounds %d and %d", options, kept, last, best.Round)
 		}
-		if training.votes > 0 {
+		if training.progress.Votes > 0 {
 			t.Errorf("%s: a regression has held a vote", options)
 		}
 	}

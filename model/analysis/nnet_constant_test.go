@@ -67,7 +67,7 @@ func TestAHospitalWithSwappedLabelsIsToldSo(t *testing.T) {
 
 	r, _ := all.Trainings(known)[0].Report()
 	for i, rows := range tables {
-		r.Own = append(r.Own, curve.Own{Hospital: string(rune('A' + i)), Points: []curve.Point{all.EvaluateHere(known, rows)[0].Point()}})
+		r.Own = append(r.Own, curve.Own{Hospital: string(rune('A' + i)), Points: []curve.Point{all.EvaluateHere(known, rows)[0]}})
 	}
 	r.JudgeOwn()
 	if len(r.Remarks) != 1 || r.Remarks[0].Hospital != "A" {

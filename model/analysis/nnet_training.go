@@ -10,29 +10,14 @@ import (
 	"consilium/model/table"
 )
 
-// Evaluation describes a network after a number of rounds. Round 0 is the untrained network.
-type Evaluation struct {
-	Round int
-
-	// Metrics were measured on Tested test patients. They are empty where the network has not been evaluated. From revision = 2 on
-	// only the finished network has them, as noisy estimates from the training patients.
-	Metrics map[string]float64
-	Tested  int
-
-	// Examples and Hospitals were in the sum that led to this network. They are 0 in round 0.
-	Examples  int
-	Hospitals int
-
-	auc []curve.OwnAUC // on one hospital's test patients
-}
-
-// Training is the progress of one nnet question.
+// Training is the progress of one nnet question. The points of its curve have no metrics where the network has not been evaluated. From
+// revision = 2 on only the finished network has them, as noisy estimates from the training patients.
 type Training struct {
 	Question int // its index
 	Title    string
-	Metrics  []string     // their names; none without test patients
-	Curve    []Evaluation // by ascending round; the last is that of the latest network
-	Rounds   int          // planned
+	Metrics  []string      // their names; none without test patients
+	Curve    []curve.Point // by ascending round; the last is that of the latest network
+	Rounds   int           // planned
 
 	Best         string // the metric that chooses the model; "" keeps the last
 	Least        bool   // smaller values of it are better
@@ -40,18 +25,8 @@ type Training struct {
 	BestRound    int    // of Model
 	StoppedEarly bool
 
-	refused, done, lastKept bool
-	fullest                 bool      // see curve.Rule
-	votes, unequal          int       // see curve.Report
-	maySettle               bool      // likewise
-	auc                     curve.AUC // of Model, once the network is done; else zero
-	choice                  curve.Choice
-	unlearned               []int    // see curve.Report
-	estimated               []string // likewise
-	flaws                   []curve.Flaw
-	unjudged                []string
-	scoreGroups             int
-	cutoffs                 []curve.Cutoff
+	fullest  bool          // see curve.Rule
+	progress nnet.Progress // has the rest of the report
 
 	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
 	Last  *fitted.Model // nil if that is Model
@@ -77,18 +52,11 @@ func (t Together) Trainings(known Known) (all []Training) {
 			return q.finish(Answer{Model: m, Rows: rows}, int(own.Scalar(engine.KeyStrata))).Model
 		}
 		rule := n.Resumed(own).Rule
-		training := Training{
-			Question: i, Title: q.Title, Metrics: p.Metrics, Rounds: n.Rounds,
+		all = append(all, Training{
+			Question: i, Title: q.Title, Metrics: p.Metrics, Curve: p.Points, Rounds: n.Rounds,
 			Best: rule.Metric, Least: rule.Least, Patience: rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
-			refused: p.Refused, done: p.Done, lastKept: p.LastKept, votes: p.Votes, unequal: p.Unequal, auc: p.AUC,
-			Model: finish(p.Best), Last: finish(p.Last), Other: finish(p.Other), choice: p.Choice, fullest: rule.Fullest,
-			flaws: p.Flaws, unjudged: p.Unjudged, scoreGroups: p.ScoreGroups, cutoffs: p.Cutoffs, maySettle: p.MaySettle,
-			unlearned: p.Unlearned, estimated: p.Estimated,
-		}
-		for _, point := range p.Points {
-			training.Curve = append(training.Curve, evaluationOf(point))
-		}
-		all = append(all, training)
+			Model: finish(p.Best), Last: finish(p.Last), Other: finish(p.Other), fullest: rule.Fullest, progress: p,
+		})
 	}
 
 	return all
@@ -99,51 +67,41 @@ func (t Together) SelectsModel() bool {
 	return slices.ContainsFunc(t, func(q *Question) bool { return q.network() != nil && q.network().Rule.Metric != "" })
 }
 
-func evaluationOf(p curve.Point) Evaluation {
-	return Evaluation{Round: p.Round, Metrics: p.Metrics, Tested: p.Tested, Examples: p.Examples, Hospitals: p.Hospitals, auc: p.AUC}
-}
-
 // Report returns the part of a training's report that all hospitals share. It reports false before the first round, and for a
 // network that is refused, whose models must not be used.
 func (t Training) Report() (curve.Report, bool) {
-	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound, LastKept: t.lastKept, Choice: t.choice}
-	r.Votes = t.votes
-	r.Unequal = t.unequal
+	p := t.progress
+	r := curve.Report{Title: t.Title, Question: t.Question + 1, Chosen: t.BestRound, LastKept: p.LastKept, Choice: p.Choice}
+	r.Votes = p.Votes
+	r.Unequal = p.Unequal
 	r.Metrics = append([]string{}, t.Metrics...)
-	r.Estimated = t.estimated
+	r.Estimated = p.Estimated
 	r.Rounds = t.Rounds
-	r.MaySettle = t.maySettle
-	r.UnlearnedNumbers = t.unlearned
+	r.MaySettle = p.MaySettle
+	r.UnlearnedNumbers = p.Unlearned
 	r.Rule = curve.Rule{Metric: t.Best, Least: t.Least, Patience: t.Patience, Fullest: t.fullest}
-	for _, e := range t.Curve {
-		r.Points = append(r.Points, e.Point())
-	}
+	r.Points = append(r.Points, t.Curve...)
 
-	r.ScoreGroups = t.scoreGroups
-	r.Cutoffs = t.cutoffs
-	r.Flaws = t.flaws
-	for _, flaw := range t.flaws { // the answer has the details
+	r.ScoreGroups = p.ScoreGroups
+	r.Cutoffs = p.Cutoffs
+	r.Flaws = p.Flaws
+	for _, flaw := range p.Flaws { // the answer has the details
 		r.Warnings = append(r.Warnings, flaw.Summary)
 	}
-	r.Unjudged = t.unjudged
-	r.Warnings = append(r.Warnings, t.unjudged...)
+	r.Unjudged = p.Unjudged
+	r.Warnings = append(r.Warnings, p.Unjudged...)
 
 	switch {
-	case t.done && t.StoppedEarly:
+	case p.Done && t.StoppedEarly:
 		r.End = curve.Early
-	case t.done:
+	case p.Done:
 		r.End = curve.Finished
 	}
-	if t.auc.Estimate > 0 {
-		r.Final = map[string]float64{"auc": t.auc.Estimate}
-		r.AUC = []curve.AUC{t.auc}
+	if p.AUC.Estimate > 0 {
+		r.Final = map[string]float64{"auc": p.AUC.Estimate}
+		r.AUC = []curve.AUC{p.AUC}
 	}
-	return r, r.Round() > 0 && !t.refused
-}
-
-// Point returns the evaluation as a point of a learning curve.
-func (e Evaluation) Point() curve.Point {
-	return curve.Point{Round: e.Round, Metrics: e.Metrics, Tested: e.Tested, Examples: e.Examples, Hospitals: e.Hospitals, AUC: e.auc}
+	return r, r.Round() > 0 && !p.Refused
 }
 
 // TrainingRound returns the number of the round of training that the next sum completes, or 0 if no network takes a step in it.
@@ -158,15 +116,15 @@ func (t Together) TrainingRound(known Known) (round int) {
 
 // EvaluateHere evaluates the latest weights of each network on this hospital's own test patients, by the index of its question.
 // The figures are for the hospital's own people, and never leave it.
-func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluation {
-	all := map[int]Evaluation{}
+func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]curve.Point {
+	all := map[int]curve.Point{}
 	for i, own := range t.parts(known) {
 		q := t[i].given(own)
 		if q.network() == nil {
 			continue
 		}
 		if p, ok := q.network().EvaluateHere(own, q.usable(q.contributed(rows))); ok {
-			all[i] = evaluationOf(p)
+			all[i] = p
 		}
 	}
 
@@ -174,7 +132,7 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]Evaluatio
 }
 
 // EvaluateChosen is EvaluateHere for the model that each network has chosen so far: see [Training.BestRound].
-func (t Together) EvaluateChosen(known Known, rows *table.Table) map[int]Evaluation {
+func (t Together) EvaluateChosen(known Known, rows *table.Table) map[int]curve.Point {
 	parts := t.parts(known)
 	for i, own := range parts {
 		if n := t[i].given(own).network(); n != nil {
@@ -186,8 +144,8 @@ func (t Together) EvaluateChosen(known Known, rows *table.Table) map[int]Evaluat
 
 // EvaluatePooled is EvaluateChosen for a person who holds all tables, over the test patients of them all. The metrics include the exact
 // "auc" of a binary outcome, and "r.squared" of a number.
-func (t Together) EvaluatePooled(known Known, tables ...*table.Table) map[int]Evaluation {
-	all := map[int]Evaluation{}
+func (t Together) EvaluatePooled(known Known, tables ...*table.Table) map[int]curve.Point {
+	all := map[int]curve.Point{}
 	for i, own := range t.parts(known) {
 		q := t[i].given(own)
 		if q.network() == nil {
@@ -199,19 +157,19 @@ func (t Together) EvaluatePooled(known Known, tables ...*table.Table) map[int]Ev
 			usable = append(usable, q.usable(q.contributed(rows)))
 		}
 		if p, ok := q.network().EvaluatePooled(own, usable); ok {
-			all[i] = evaluationOf(p)
+			all[i] = p
 		}
 	}
 	return all
 }
 
 // EvaluateKept is EvaluateHere for both models of each network that keeps two: see [Training.Other].
-func (t Together) EvaluateKept(known Known, rows *table.Table) map[int][]Evaluation {
-	all := map[int][]Evaluation{}
+func (t Together) EvaluateKept(known Known, rows *table.Table) map[int][]curve.Point {
+	all := map[int][]curve.Point{}
 	for i, own := range t.parts(known) {
 		if q := t[i].given(own); q.network() != nil {
 			for _, p := range q.network().EvaluateKept(own, q.usable(q.contributed(rows))) {
-				all[i] = append(all[i], evaluationOf(p))
+				all[i] = append(all[i], p)
 			}
 		}
 	}

@@ -46,8 +46,7 @@ func Evaluating(w Work, f func(question int, p curve.Point)) Work {
 	}
 
 	evaluate := func(asked analysis.Together, known analysis.Known, rows *table.Table) {
-		for index, e := range asked.EvaluateHere(known, rows) {
-			p := e.Point()
+		for index, p := range asked.EvaluateHere(known, rows) {
 			if p.Round == 0 { // no sum has led to it
 				p.Examples = 0
 				p.Hospitals = 0

@@ -40,7 +40,7 @@ type comparison struct {
 }
 
 // losses are the evaluations of one model, by the hospital whose test patients they cover.
-type losses []analysis.Evaluation
+type losses []curve.Point
 
 // over returns the mean loss on the test patients of the hospitals that a function admits, and their number.
 func (l losses) over(admits func(hospital int) bool) (loss float64, tested int) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"consilium/model/analysis"
+	"consilium/model/curve"
 	"consilium/model/table"
 	"consilium/node/rounds"
 	"consilium/protocol"
@@ -66,7 +67,7 @@ func (q *Questions) Observe(state []byte) *Scores {
 		return q.scoreHeldBack(known)
 	}
 
-	scores := q.score(func(rows *table.Table) (analysis.Evaluation, bool) {
+	scores := q.score(func(rows *table.Table) (curve.Point, bool) {
 		e, ok := q.ask.EvaluateHere(known, rows)[q.network]
 		return e, ok
 	})
@@ -82,7 +83,7 @@ func (q *Questions) Observe(state []byte) *Scores {
 }
 
 // score pools the evaluations of a model at all hospitals, and returns nil if there are none.
-func (q *Questions) score(evaluate func(*table.Table) (analysis.Evaluation, bool)) *Scores {
+func (q *Questions) score(evaluate func(*table.Table) (curve.Point, bool)) *Scores {
 	scores := &Scores{}
 	for _, rows := range q.tables {
 		e, ok := evaluate(rows)
@@ -148,7 +149,7 @@ func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
 func (q *Questions) trainOn(ctx context.Context, tables ...*table.Table) Metrics {
 	network := q.ask[q.network : q.network+1].Baseline()
 	known := reference.Train(ctx, network, tables...)
-	scores := q.score(func(rows *table.Table) (analysis.Evaluation, bool) {
+	scores := q.score(func(rows *table.Table) (curve.Point, bool) {
 		e, ok := network.EvaluateChosen(known, rows)[0]
 		return e, ok
 	})
@@ -159,7 +160,7 @@ func (q *Questions) trainOn(ctx context.Context, tables ...*table.Table) Metrics
 }
 
 // withAUC returns a copy of the scores with the AUC of the pooled test patients, if they have one. s may be nil.
-func (s *Scores) withAUC(pooled analysis.Evaluation) *Scores {
+func (s *Scores) withAUC(pooled curve.Point) *Scores {
 	auc, isMeasured := pooled.Metrics[aucMetric]
 	if s == nil || !isMeasured {
 		return s
