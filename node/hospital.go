@@ -347,15 +347,6 @@ func (h *Hospital) SampleSeed(purpose protocol.Hash, state []byte) ([32]byte, er
 // Public returns this hospital's public key, as listed in the roster.
 func (h *Hospital) Public() ed25519.PublicKey { return h.identity.Public() }
 
-// Isolate disconnects the hospital from all peers, or lifts that. Testnets use it to inject faults.
-func (h *Hospital) Isolate(cut bool) {
-	if cut {
-		h.CutOff(Everybody)
-	} else {
-		h.CutOff(protocol.Set{})
-	}
-}
-
 // CutOff simulates a network partition: it blocks and disconnects the given hospitals, and unblocks all others.
 func (h *Hospital) CutOff(others protocol.Set) {
 	h.gater.blocked.Store(&others)

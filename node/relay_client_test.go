@@ -100,10 +100,10 @@ func TestOutboundOnlyMembersConnectThroughRelays(t *testing.T) {
 			t.Errorf("a circuit leads to %s, which has an address", relay.Name(relay.Self))
 		}
 	}
-	all[0].Isolate(true)
+	all[0].CutOff(node.Everybody)
 	until(t, "the circuit is cut", func() bool { return len(circuitsTo(third, 4)) == 1 })
 	echo(t, third, 4)
-	all[0].Isolate(false)
+	all[0].CutOff(protocol.Set{})
 	until(t, "the relay is used again", func() bool { return len(circuitsTo(third, 4)) == 2 })
 	mu.Lock()
 	defer mu.Unlock()

@@ -38,7 +38,7 @@ func upgradedTestnet(t *testing.T, name, keys string) *workspace {
 		proposal.StudyFile: []byte("name = \"" + name + "\"\ndictionary = \"dictionary.toml\"\n" + keys),
 		"dictionary.toml":  []byte(w.read("dictionary.toml")),
 	}}
-	p.Place, p.Number, err = log.Book.FreePlace(self)
+	p.Place, p.Number, err = log.Book.FreePlace(self, nil)
 	require.NoError(t, err)
 	require.NoError(t, log.Append(log.Book.Sign(proposal.Notice{By: self, Proposal: p}, id.Sign)))
 	require.NoError(t, log.Close())

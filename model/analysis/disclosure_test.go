@@ -114,7 +114,7 @@ func TestOnlySmallCountsAreShownAsBelowFive(t *testing.T) {
 			}, {Variable: "stroke", Level: "yes", N: 24},
 			{Variable: "lab", Group: "usual", N: result.Withheld, Missing: result.Withheld}, {Variable: "lab", N: 400},
 		},
-		Imputation: &Imputation{M: 5, Complete: 302, Filled: map[string]Count{"lab": 1}},
+		Imputation: &result.Imputation{M: 5, Complete: 302, Filled: map[string]Count{"lab": 1}},
 	}.Protected()
 
 	for _, c := range a.Table {

@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
+	"consilium/model/analysis/result"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )
@@ -66,7 +67,7 @@ func TestNetworkLearnsManyClasses(t *testing.T) {
 }
 
 // slopesOf returns the coefficients of one output of a network without hidden layers.
-func slopesOf(n *Network, output int) (slopes []float64) {
+func slopesOf(n *result.Network, output int) (slopes []float64) {
 	for j, sd := range n.SD {
 		slopes = append(slopes, n.Weights[output*(1+len(n.SD))+1+j]/sd)
 	}

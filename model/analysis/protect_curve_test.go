@@ -92,7 +92,7 @@ func TestCurveTellsNoSmallCount(t *testing.T) {
 
 func TestCalibrationTellsNoSmallCount(t *testing.T) {
 	a := Answer{
-		Calibration: []Bin{
+		Calibration: []result.Bin{
 			{N: 100, Event: 3, Predicted: 0.04, Observed: 0.03},
 			{N: 100, Event: 20, Predicted: 0.2, Observed: 0.2},
 			{N: 100, Event: 40, Predicted: 0.39, Observed: 0.4},

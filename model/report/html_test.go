@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"consilium/model/analysis"
+	"consilium/model/analysis/result"
 	"consilium/model/table"
 )
 
@@ -118,7 +119,7 @@ func TestPage(t *testing.T) {
 		Question: "glm(died ~ age*arm, binomial)",
 		Rows:     &analysis.Rows{Used: 300},
 		Terms:    terms,
-		Calibration: []analysis.Bin{{N: 100, Event: 20, Predicted: 0.21, Observed: 0.2},
+		Calibration: []result.Bin{{N: 100, Event: 20, Predicted: 0.21, Observed: 0.2},
 			{N: 100, Event: 40, Predicted: 0.39, Observed: 0.4}},
 	},
 		months(t, [2]float64{20, 30}, [2]float64{10, 40}), analysis.Answer{Question: "table(a, b)", Refused: "too few patients"},
@@ -130,7 +131,7 @@ func TestPage(t *testing.T) {
 		analysis.Answer{
 			Question: "lm(age ~ 1)",
 			Terms:    terms[:1],
-		}, analysis.Answer{Question: "table(a, b, strata(hospital))", MantelHaenszel: &analysis.OddsRatio{Conf: []analysis.Number{0.5, 2}}})
+		}, analysis.Answer{Question: "table(a, b, strata(hospital))", MantelHaenszel: &result.OddsRatio{Conf: []analysis.Number{0.5, 2}}})
 	for _, want := range []string{"300 patients (adults) of Aachen, Bern and Chur, 5 March 2026.",
 		"Risk &lt;b&gt;", "Treatment: new", "Age, years × Treatment: new",
 		"An odds ratio", "Observed, days", "No result: too few patients.", "&lt;5", "At risk", "share with the outcome"} {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"consilium/model/analysis"
+	"consilium/model/analysis/result"
 )
 
 // The page and the terminal explain the results of a regression, and of weights, in plain words.
@@ -14,14 +15,14 @@ func TestFollowUps(t *testing.T) {
 	a := analysis.Answer{
 		Question: "glm(died ~ arm*sex, binomial, weights = ps(arm ~ age))",
 		Terms:    []analysis.Term{effect},
-		FollowUp: analysis.FollowUp{
-			Effects:   []analysis.SubgroupEffect{{Term: effect, Where: "sex = male"}},
-			TermTests: []analysis.TermTest{{Term: "arm:sex", DF: 2, Statistic: 7.626, PValue: 0.022, Test: "Wald, type II"}},
+		FollowUp: result.FollowUp{
+			Effects:   []result.SubgroupEffect{{Term: effect, Where: "sex = male"}},
+			TermTests: []result.TermTest{{Term: "arm:sex", DF: 2, Statistic: 7.626, PValue: 0.022, Test: "Wald, type II"}},
 		},
-		Errors: &analysis.Errors{Type: "robust"},
-		Balance: []analysis.Balance{{Variable: "sex", Level: "male", Before: analysis.Means{Mean: []analysis.Number{0.5, 0.25}, SMD: &smd},
+		Errors: &result.Errors{Type: "robust"},
+		Balance: []result.Balance{{Variable: "sex", Level: "male", Before: analysis.Means{Mean: []analysis.Number{0.5, 0.25}, SMD: &smd},
 			After: analysis.Means{Mean: []analysis.Number{0.5, 0.5}}}},
-		Weights: &analysis.Weights{
+		Weights: &result.Weights{
 			Sum:        1177.5,
 			Largest:    12.18,
 			Effective:  []analysis.Number{269.3, 173.2},

@@ -7,6 +7,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
+	"consilium/model/analysis/result"
 	"consilium/model/table"
 )
 
@@ -172,7 +173,7 @@ func TestCrosstab(t *testing.T) {
 		Levels:   [][]string{{"female", "male"}, {"no", "yes"}},
 		Counts:   [][]analysis.Count{{20, 30}, {40, 50}},
 		Glance:   map[string]analysis.Number{"statistic": 1.234, "parameter": 1, "p.value": 0.0001},
-		Fisher:   &analysis.OddsRatio{Estimate: 2, Conf: []analysis.Number{1, 3}, PValue: 0.5},
+		Fisher:   &result.OddsRatio{Estimate: 2, Conf: []analysis.Number{1, 3}, PValue: 0.5},
 	}
 	compare(t, Text(a, nil), `
 table(sex, died)

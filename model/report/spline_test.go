@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"consilium/model/analysis"
+	"consilium/model/analysis/result"
 )
 
 // People see a curve instead of its columns.
@@ -15,7 +16,7 @@ func TestBentEffectIsACurve(t *testing.T) {
 		Rows:     &analysis.Rows{Used: 420},
 		Terms: []analysis.Term{{Term: "(Intercept)", Ratio: "odds"}, {Term: "ns(age)1", Estimate: 1.265, Ratio: "odds"},
 			{Term: "sexmale", Estimate: 0.2, StdError: 0.1, ConfLow: 0.004, ConfHigh: 0.396, PValue: 0.4, Ratio: "odds"}},
-		FollowUp: analysis.FollowUp{Splines: []analysis.Spline{{Term: "ns(age)", Reference: 65,
+		FollowUp: result.FollowUp{Splines: []analysis.Spline{{Term: "ns(age)", Reference: 65,
 			Knots: []analysis.Number{62, 73}, Boundary: []analysis.Number{45, 90},
 			Whole: &analysis.Test{PValue: 0.0001}, Bend: &analysis.Test{PValue: 0.8628}}}},
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"consilium/model/analysis"
+	"consilium/model/analysis/result"
 )
 
 func TestTheAnswerComesFirstAndOnlyAGeneratedCallIsLeftOut(t *testing.T) {
@@ -28,7 +29,7 @@ func TestTheAnswerComesFirstAndOnlyAGeneratedCallIsLeftOut(t *testing.T) {
 		{generated, nil, false, "A regression predicts ill = yes: accuracy 0.94, AUC 0.83.\n" + warning + "It helped.\n"},
 		{written, tested, false, figures + warning + "It helped.\n" + written + event},
 	} {
-		a := analysis.Answer{Title: "Question 1", Question: c.call, Glance: c.glance, Network: &analysis.Network{}}
+		a := analysis.Answer{Title: "Question 1", Question: c.call, Glance: c.glance, Network: &result.Network{}}
 		a.Event = "ill = yes"
 		if got := Lead(figures+warning+c.call+event, a, []string{"It helped."}, c.isVerbose); got != c.want {
 			t.Errorf("got\n%swant\n%s", got, c.want)

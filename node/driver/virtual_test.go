@@ -96,8 +96,8 @@ func TestPartitionHeals(t *testing.T) {
 			cfg := f.config(i)
 			cfg.Hooks.BeforePhase = func(_ context.Context, round uint64, phase protocol.Phase) error {
 				if round == 1 && phase == protocol.Open {
-					f.Hospital(i).Isolate(true)
-					time.AfterFunc(20*time.Second, func() { f.Hospital(i).Isolate(false) })
+					f.Hospital(i).CutOff(node.Everybody)
+					time.AfterFunc(20*time.Second, func() { f.Hospital(i).CutOff(protocol.Set{}) })
 				}
 				return nil
 			}

@@ -74,7 +74,6 @@ type Job struct {
 	Work   rounds.Work    // nil for a program, before it runs
 	Sums   *rounds.Sums   // what the hospital remembers of earlier sums over its table; nil for generated rows
 	Policy *policy.Policy // this hospital's disclosure rules; nil where none apply
-	Cost   float64        // ρ for each of its patients, where the study has noise
 
 	kind    kind
 	key     *scheme.PaillierKey
@@ -271,7 +270,6 @@ func (j *Job) checkBudget() error {
 	if j.Study.Privacy == nil || j.Together || j.Helps() {
 		return nil
 	}
-	j.Cost = j.Study.Cost()
 	// Noise that is sized for one row does not cover a patient with several. A study that has begun keeps its rows and is not stopped.
 	if j.repeats && !j.began && !j.Study.Samples() { // DP-SGD clips all rows of a patient together
 		return errRepeatedPatients

@@ -22,7 +22,7 @@ func (f *federation) proposeUnchecked(i int, files map[string][]byte) {
 	s := f.services[i]
 	require.NoError(f.t, s.call(f.t.Context(), func() (err error) {
 		p := &proposal.Proposal{Files: files, Time: time.Now().UTC().Truncate(time.Second)}
-		if p.Place, p.Number, err = s.book.FreePlaceBut(s.hospital.Self, nil); err == nil {
+		if p.Place, p.Number, err = s.book.FreePlace(s.hospital.Self, nil); err == nil {
 			_, err = s.signer.propose(p)
 		}
 		return err

@@ -186,9 +186,6 @@ func (w Sparse) end() int64 {
 	return w.part.start()
 }
 
-// Sync makes the received chunks durable, together with those of all other sparse parts.
-func (w Sparse) Sync() error { return w.parts.Sync() }
-
 // Sync makes the chunks of all sparse parts durable. It does not touch the disk if none has arrived since the last call.
 func (s *Parts) Sync() error {
 	s.syncing.Lock()

@@ -66,7 +66,7 @@ func TestSparsePartsSurviveARestart(t *testing.T) {
 	if err := w.Write(5, content[6]); !errors.Is(err, ErrMismatch) {
 		t.Fatalf("a wrong chunk: %v", err)
 	}
-	require.NoError(t, w.Sync())
+	require.NoError(t, w.parts.Sync())
 	if err := w.Write(0, content[0]); err != nil { // this chunk is lost
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestSparsePartsSurviveARestart(t *testing.T) {
 	require.NoError(t, err)
 	w.mustHold(t, content, 3, 4, 9)
 	require.NoError(t, w.Write(7, content[7]))
-	require.NoError(t, w.Sync())
+	require.NoError(t, w.parts.Sync())
 	damage(t, w.pack.file.Name(), w.part.offsets[4])
 	if held, err := openParts(t, dir).Held(ref.Root); err != nil {
 		t.Fatal(err)
@@ -130,7 +130,7 @@ func TestTornSparseParts(t *testing.T) {
 	w, err := s.Sparse(ref, x)
 	require.NoError(t, err)
 	require.NoError(t, w.Write(2, content[2]))
-	require.NoError(t, w.Sync())
+	require.NoError(t, w.parts.Sync())
 	name := w.pack.file.Name()
 	whole, err := os.ReadFile(name)
 	require.NoError(t, err)

@@ -160,7 +160,7 @@ func TestStartAcceptsTiedWeights(t *testing.T) {
 	path := writeStart(t, `{"__metadata__":{"head.weight":"embed.weight"},`+
 		`"embed.weight":{"dtype":"F32","shape":[2],"data_offsets":[0,8]}}`, 1, 2)
 
-	if values, err := b.ReadStart(path); err != nil || !bytes.Equal(values, floats(1, 2, 1, 2)) {
+	if values, _, err := b.readStart(path, false); err != nil || !bytes.Equal(values, floats(1, 2, 1, 2)) {
 		t.Error(values, err)
 	}
 }

@@ -131,9 +131,9 @@ func TestStandardisedInputsBringTheirRateAndAreRecorded(t *testing.T) {
 	}
 
 	model := saveModel(t, with.Bundle, floats(1))
-	_, err := with.ReadStart(model)
+	_, _, err := with.readStart(model, false)
 	require.NoError(t, err)
-	_, err = without.ReadStart(model)
+	_, _, err = without.readStart(model, false)
 	wantError(t, err, "standardised inputs [age]")
 }
 

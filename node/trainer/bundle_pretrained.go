@@ -9,13 +9,9 @@ import (
 
 // ReadStart reads the model from which a training starts, from a safetensors file. The file has to have every shared tensor in its
 // shape. Frozen tensors are the program's, so a file that has other values for them is refused: the result would mix two models.
-func (b *Bundle) ReadStart(path string) ([]byte, error) {
-	values, _, err := b.readStart(path, false)
-	return values, err
-}
-
-// ReadStart is [Bundle.ReadStart] with a further check for a validation: it refuses a model that was trained with another coding of
-// the variables, or that lacks the program's statistics. A training may start from such a model, since it adapts to the new coding.
+//
+// A validation also refuses a model that was trained with another coding of the variables, or that lacks the program's statistics.
+// A training may start from such a model, since it adapts to the new coding.
 func (p Plan) ReadStart(path string) ([]byte, error) {
 	values, metadata, err := p.readStart(path, p.Validate)
 	if err == nil && p.Validate {

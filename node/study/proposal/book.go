@@ -243,13 +243,8 @@ func compare(a, b *Study) int {
 	return cmp.Or(a.Proposal.Time.Compare(b.Proposal.Time), bytes.Compare(a.ID[:], b.ID[:]))
 }
 
-// FreePlace returns a slot in which a hospital has no open study, and the Number that its next proposal there must have.
-func (b *Book) FreePlace(by protocol.Party) (place int, number uint64, err error) {
-	return b.FreePlaceBut(by, nil)
-}
-
-// FreePlaceBut is like FreePlace, but skips the slots in kept.
-func (b *Book) FreePlaceBut(by protocol.Party, kept []int) (place int, number uint64, err error) {
+// FreePlace returns a slot outside kept in which a hospital has no open study, and the Number that its next proposal there must have.
+func (b *Book) FreePlace(by protocol.Party, kept []int) (place int, number uint64, err error) {
 	var latest [Places + 1]uint64
 	var taken [Places + 1]bool
 	for _, s := range b.studies {

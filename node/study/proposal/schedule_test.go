@@ -83,7 +83,7 @@ var texts = []string{
 }
 
 func (w *world) propose(h *member) {
-	place, number, err := h.book.FreePlace(h.self)
+	place, number, err := h.book.FreePlace(h.self, nil)
 	if err != nil {
 		return
 	}

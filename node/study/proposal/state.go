@@ -111,11 +111,6 @@ func (s *Study) Approved() protocol.Set { return s.partiesWhere((*Statement).app
 // TakePart returns the hospitals that have begun, and not left.
 func (s *Study) TakePart() protocol.Set { return s.partiesWhere((*Statement).takesPart) }
 
-// Have returns the hospitals that have a result.
-func (s *Study) Have(result protocol.Hash) protocol.Set {
-	return s.partiesWhere(func(s *Statement) bool { return s.Stage == Ended && s.Result == result })
-}
-
 // MayRead reports whether a hospital gets the result: it has approved and not withdrawn, or its node stopped after it had begun only
 // because others had left.
 func (s *Study) MayRead(p protocol.Party) bool {

@@ -268,7 +268,6 @@ func runCeremony(ctx context.Context, a *cli.App, f *keygenFlags, mesh *mpc.Mesh
 		app:     a,
 		mesh:    mesh,
 		timeout: f.timeout,
-		begun:   time.Now(),
 	}
 	watched := make(chan struct{})
 	go func() { defer close(watched); show.watch(ctx, giveUp) }()
@@ -309,7 +308,6 @@ type keygenProgress struct {
 	app     *cli.App
 	mesh    *mpc.Mesh
 	timeout time.Duration
-	begun   time.Time
 
 	mu    sync.Mutex
 	first keygen.Progress // of the search, in this process
