@@ -8,6 +8,7 @@ import (
 	"consilium/model/curve"
 	"consilium/model/report"
 	"consilium/node/results"
+	"consilium/node/results/modelfile"
 )
 
 // ResultsText returns the answers of a manifest's questions, or the outcome of its program, for people. It is empty for a task.
@@ -38,7 +39,7 @@ func (r *Report) WriteResults(folder string) error {
 	}
 
 	if trained {
-		return errors.Join(results.Course(folder, r.Program.Bundle, r.Program.Course), curve.Write(folder, r.Name, r.Program.Training))
+		return errors.Join(modelfile.WriteShared(folder, r.Program.Bundle, r.Program.Course), curve.Write(folder, r.Name, r.Program.Training))
 	}
 
 	q := r.Questions

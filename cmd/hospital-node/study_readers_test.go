@@ -30,6 +30,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/record"
+	"consilium/node/results/resultdir"
 	"consilium/node/roster"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
@@ -302,7 +303,7 @@ func (f *ageingFederation) checkExport(word string, hashes ...string) {
 	defer archive.Close()
 
 	var exported []byte
-	descriptions, _ := fs.Glob(archive, "*/"+service.AboutFile)
+	descriptions, _ := fs.Glob(archive, "*/"+resultdir.AboutFile)
 	for _, name := range descriptions {
 		text, err := fs.ReadFile(archive, name)
 		require.NoError(f.t, err)

@@ -10,9 +10,6 @@ import (
 	"consilium/node/store"
 )
 
-// EvidenceDir is the folder in a node's home directory that holds proofs of misbehaviour. Anybody with the roster can verify them.
-const EvidenceDir = store.EvidenceDir
-
 // maxEvidence limits the files about one hospital in a study, so that a malicious one cannot fill the disk. One proof is enough to
 // expel it, and each can hold all deals of a round.
 const maxEvidence = 8
@@ -28,7 +25,7 @@ func (n *Node) saveEvidence() error {
 	number := round.Described().Round
 	for _, e := range round.Evidence() {
 		file := store.EvidenceFile{Study: store.StudyKey(n.study.Hash), Round: number, Hospital: n.hospital.Roster.Name(e.Liar)}
-		name := filepath.Join(n.hospital.Home, EvidenceDir, file.Name())
+		name := filepath.Join(n.hospital.Home, store.EvidenceDir, file.Name())
 		if n.savedEvidence[name] {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/node/identity"
+	"consilium/node/store"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
@@ -44,7 +45,7 @@ func TestEvidenceIsKept(t *testing.T) {
 		return f.run(ctx, cfg, i)
 	})
 	for i, home := range f.Homes[:liar-1] {
-		files, err := filepath.Glob(filepath.Join(home, EvidenceDir, "*-h4.evidence"))
+		files, err := filepath.Glob(filepath.Join(home, store.EvidenceDir, "*-h4.evidence"))
 		if err != nil || len(files) == 0 || len(files) > maxEvidence { // it lies in every round
 			t.Errorf("hospital %d keeps %d pieces of evidence: %v", i+1, len(files), err)
 		}
@@ -59,7 +60,7 @@ func TestEvidenceIsKept(t *testing.T) {
 				t.Errorf("%s against hospital %d: %v", file, e.Liar, err)
 			}
 		}
-		if all, _ := os.ReadDir(filepath.Join(home, EvidenceDir)); len(all) != len(files) {
+		if all, _ := os.ReadDir(filepath.Join(home, store.EvidenceDir)); len(all) != len(files) {
 			t.Errorf("hospital %d accuses somebody else, too: %v", i+1, all)
 		}
 	}

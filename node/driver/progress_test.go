@@ -17,6 +17,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/backup"
+	"consilium/node/store"
 	"consilium/paillier/testkey"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
@@ -245,7 +246,7 @@ func (c *churning) mustAdvance(online protocol.Set, limit time.Duration) {
 		})
 	}
 	for _, home := range c.Homes {
-		if evidence, _ := os.ReadDir(filepath.Join(home, EvidenceDir)); len(evidence) > 0 {
+		if evidence, _ := os.ReadDir(filepath.Join(home, store.EvidenceDir)); len(evidence) > 0 {
 			c.t.Errorf("there is evidence against an honest hospital: %v", evidence)
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/rounds"
+	"consilium/node/driver"
 	"consilium/node/store"
 )
 
@@ -22,7 +22,7 @@ func TestALogOfRelease040BecomesACheckpoint(t *testing.T) {
 
 	for range 2 {
 		mustMigrate(t, home)
-		reached, _, err := rounds.ReadReached(logged[0])
+		reached, _, err := driver.ReadReached(logged[0])
 		require.NoError(t, err)
 		if reached.Round != 10 || !store.SumLog(logged[0]).IsEmpty() { // the log has the rounds from 1 to 9
 			t.Errorf("the checkpoint is of round %d, want 10 and no log", reached.Round)

@@ -20,7 +20,9 @@ import (
 	"consilium/node/nodetest"
 	"consilium/node/record"
 	"consilium/node/results"
+	"consilium/node/results/resultdir"
 	"consilium/node/service"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/noticelog"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -127,8 +129,8 @@ func leaveTraces(b *testing.B, place job.Place, p *proposal.Study) {
 
 	folder := results.Folder(j.Home, p.Name)
 	require.NoError(b, os.MkdirAll(folder, 0o700))
-	require.NoError(b, durable.WriteJSON(filepath.Join(folder, service.AboutFile), service.About{Name: p.Name, Study: p.ID.String()}))
-	require.NoError(b, os.WriteFile(filepath.Join(node.StudyDir(j.Home, p.Hash), service.ResultFile), []byte("{}"), 0o600))
+	require.NoError(b, durable.WriteJSON(filepath.Join(folder, resultdir.AboutFile), resultdir.About{Name: p.Name, Study: p.ID.String()}))
+	require.NoError(b, os.WriteFile(filepath.Join(node.StudyDir(j.Home, p.Hash), studyfiles.ResultFile), []byte("{}"), 0o600))
 
 	events := []record.Event{{Kind: record.Asked}, {Kind: record.Began, Table: j.Table.Hash, Rows: j.Rows, RowsUsed: j.Used}}
 	for round := range uint64(30) {

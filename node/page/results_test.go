@@ -12,7 +12,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/localfit"
 	"consilium/node/results"
-	"consilium/node/service"
+	"consilium/node/results/resultdir"
 )
 
 func TestTheResultsShowWhereTheModelDoesNotFit(t *testing.T) {
@@ -21,7 +21,7 @@ func TestTheResultsShowWhereTheModelDoesNotFit(t *testing.T) {
 	folder := results.Folder(h.pages.hospital.Home, "risk")
 	hash := strings.Repeat("ab", 32)
 	require.NoError(t, os.MkdirAll(folder, 0o700))
-	require.NoError(t, durable.WriteJSON(filepath.Join(folder, service.AboutFile), service.About{Name: "risk", Study: hash}))
+	require.NoError(t, durable.WriteJSON(filepath.Join(folder, resultdir.AboutFile), resultdir.About{Name: "risk", Study: hash}))
 	require.NoError(t, localfit.Save(folder, []string{finding}))
 
 	r := httptest.NewRequest(http.MethodGet, "/", nil)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/htmlpage"
 	"consilium/node/record"
 	"consilium/node/service"
 )
@@ -26,7 +27,7 @@ type view func(w http.ResponseWriter, r *http.Request, who visitor) error
 
 func (p *Server) routes() http.Handler {
 	all := http.NewServeMux()
-	for name, text := range map[string]string{"style.css": Style, "page.js": script} {
+	for name, text := range map[string]string{"style.css": htmlpage.Style, "page.js": script} {
 		all.HandleFunc("GET /"+name, func(w http.ResponseWriter, r *http.Request) {
 			http.ServeContent(w, r, name, time.Time{}, strings.NewReader(text))
 		})

@@ -76,11 +76,6 @@ type Trained struct {
 	Number int    // of the hospital, or 0
 }
 
-// Course writes the chosen model of a program's training and, if that is not the last one, the last.
-func Course(folder string, b *trainer.Bundle, c *trainer.Course) error {
-	return modelfile.WriteShared(folder, b, c)
-}
-
 // DemoManifest writes what ReadTrained needs beside the model of a demo, which has no study. The program got all variables of the
 // dictionary, or no table if that is nil.
 func DemoManifest(folder string, b *trainer.Bundle, d *table.Dictionary, s trainer.Start) error {
@@ -98,11 +93,6 @@ func DemoManifest(folder string, b *trainer.Bundle, d *table.Dictionary, s train
 		}
 	}
 	return writeJSON(filepath.Join(folder, modelfile.ManifestFile), m)
-}
-
-// OwnTensors copies the tensors that a hospital trained for itself from the folder keep ([trainer.Config.Keep]), if it has any.
-func OwnTensors(folder, keep string, c *trainer.Course) error {
-	return modelfile.CopyOwn(folder, keep, c)
 }
 
 // Networks writes the models of a study's nnet questions as safetensors, and any other model for predict.

@@ -83,9 +83,6 @@ type RoundReport = driver.RoundReport
 // study, including the hospital that was offline. The exception is a study of a task, where each knows only what it has witnessed.
 type Absence = driver.Absence
 
-// DiffersError reports that a quorum agrees on a description of the round that differs from this hospital's.
-type DiffersError = driver.DiffersError
-
 // programStepSuffix ends the name of each step of a program. It is part of the descriptions in stored round logs, which a study could not
 // resume under another one.
 const programStepSuffix = "/4"

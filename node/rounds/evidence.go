@@ -6,19 +6,16 @@ import (
 	"os"
 	"path/filepath"
 
-	"consilium/node/driver"
 	"consilium/node/identity"
 	"consilium/node/roster"
+	"consilium/node/store"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
 )
 
-// EvidenceDir is the folder in a node's home directory that holds proofs of misbehaviour. Anybody with the roster can verify them.
-const EvidenceDir = driver.EvidenceDir
-
 // EvidenceFiles reads all evidence of a home.
 func EvidenceFiles(home string) (files [][]byte, err error) {
-	folder := os.DirFS(filepath.Join(home, EvidenceDir)) // keeps the home's name, which may contain brackets, out of the pattern
+	folder := os.DirFS(filepath.Join(home, store.EvidenceDir)) // keeps the home's name, which may contain brackets, out of the pattern
 	names, err := fs.Glob(folder, "*.evidence")
 	if err != nil {
 		return nil, err

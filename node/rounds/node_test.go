@@ -102,7 +102,7 @@ func TestAnotherStudyIsFoundOut(t *testing.T) {
 			t.Errorf("hospital %d: %v", i+1, errs[i])
 		}
 	}
-	var differs *DiffersError
+	var differs *driver.DiffersError
 	if !errors.As(errs[3], &differs) || !strings.Contains(errs[3].Error(), "rounds: 7 here, 1 at the others") {
 		t.Errorf("the odd one ends with %v", errs[3])
 	}

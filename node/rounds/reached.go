@@ -11,11 +11,8 @@ import (
 // Reached is the replicated state of a study between two rounds, identical at all hospitals. Its slices must not be modified.
 type Reached = driver.Reached
 
-// ReadReached returns the checkpoint that is saved in the folder of a study. found is false before the first round has ended. A
-// program with a large model may have come further: see [Replay].
-func ReadReached(dir string) (r Reached, found bool, err error) { return driver.ReadReached(dir) }
-
-// Replay returns the latest position that is saved in the folder of a study. apply is the Apply of its Work.
+// Replay returns the latest position that is saved in the folder of a study, which for a program with a large model may be later than its
+// checkpoint. apply is the Apply of its Work.
 func Replay(dir string, apply func([]byte, protocol.Vector) ([]byte, error)) (r Reached, found bool, err error) {
 	return driver.Replay(dir, replayer(apply))
 }

@@ -17,6 +17,7 @@ import (
 	"consilium/node/backup"
 	"consilium/node/job"
 	"consilium/node/results"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
@@ -61,7 +62,7 @@ func TestResultsComeFromTheStoredAnswersAlone(t *testing.T) {
 			t.Fatalf("the stored answers are %v, want one file", found)
 		}
 		stored := found[0]
-		require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(stored), ResultFile), []byte("{}"), 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(stored), studyfiles.ResultFile), []byte("{}"), 0o600))
 		require.NoError(t, os.Remove(filepath.Join(folder, "results.json")))
 
 		for exact, want := range map[bool]any{true: 3.0, false: "<5"} {

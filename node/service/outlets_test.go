@@ -25,6 +25,7 @@ import (
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/record"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/node/trainer"
@@ -295,7 +296,7 @@ func newMask(t *testing.T, home, id string) func(string) string {
 
 // storedResult returns the result of a home's only study.
 func storedResult(t *testing.T, home string) (data []byte, r result) {
-	files, err := filepath.Glob(filepath.Join(home, "studies", "*", ResultFile))
+	files, err := filepath.Glob(filepath.Join(home, "studies", "*", studyfiles.ResultFile))
 	require.NoError(t, err)
 	if len(files) != 1 {
 		t.Fatalf("the home has the results %v", files)

@@ -34,13 +34,7 @@ const (
 
 	// A result whose failed attempts are further apart than this may be lost everywhere, and no longer holds up later ones of its name.
 	maxOrderedPause = 2 * time.Second
-
-	ResultFile = studyfiles.ResultFile // in the folder of a study
-	AboutFile  = resultdir.AboutFile   // in the folder of its results: an About
 )
-
-// About is the metadata in results/NAME that identifies the study.
-type About = resultdir.About
 
 // saveResult stores a result twice: encoded in the study's folder, to be served to others, and as the files under results/.
 func (s *Service) saveResult(p *proposal.Study, of *roster.Roster, r result, data []byte) error {
@@ -99,15 +93,15 @@ func (s *Service) storeResult(p *proposal.Study, r result, data []byte) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if err := durable.WriteFile(filepath.Join(dir, ResultFile), data, 0o600); err != nil {
+	if err := durable.WriteFile(filepath.Join(dir, studyfiles.ResultFile), data, 0o600); err != nil {
 		return err
 	}
 	return errors.Join(attendance.Save(s.hospital.Home, p.Spec, r.Attendance), s.noteRetracing(p, r))
 }
 
 // aboutOf describes a study that ends now.
-func aboutOf(p *proposal.Study, of *roster.Roster) About {
-	return About{
+func aboutOf(p *proposal.Study, of *roster.Roster) resultdir.About {
+	return resultdir.About{
 		Name:    p.Name,
 		Title:   p.Spec.Title,
 		Study:   p.ID.String(),
@@ -193,7 +187,7 @@ func (s *Service) fetchResults(ctx context.Context) {
 
 // resultPath returns the path of a study's ResultFile.
 func (s *Service) resultPath(study *proposal.Study) string {
-	return filepath.Join(s.hospital.StudyDir(study.Hash), ResultFile)
+	return filepath.Join(s.hospital.StudyDir(study.Hash), studyfiles.ResultFile)
 }
 
 // signedResults holds what the notices say about a study's result, for use outside the main loop.

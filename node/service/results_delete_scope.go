@@ -156,7 +156,7 @@ func (d deletion) remove(scope studyfiles.Scope) error {
 	if scope.Results != "" {
 		// The AboutFile is removed last, so a folder without it has no other file of this study.
 		folder := filepath.Join(d.home, scope.Results)
-		if _, err := durable.ReadFile(filepath.Join(folder, AboutFile)); err != nil {
+		if _, err := durable.ReadFile(filepath.Join(folder, resultdir.AboutFile)); err != nil {
 			return err
 		}
 		if resultdir.ReadAbout(folder).Study != d.study.ID.String() {

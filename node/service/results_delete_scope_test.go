@@ -16,6 +16,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/nodetest"
 	"consilium/node/record"
+	"consilium/node/results/resultdir"
 	"consilium/node/store/studyfiles"
 )
 
@@ -82,7 +83,7 @@ func TestAnInterruptedDeletionSparesCopies(t *testing.T) {
 	}{
 		"after the mark": {mark: listed, then: nothing},
 		"another study has taken the folder": {mark: listed, stays: true, then: func(_, folder string) error {
-			return os.WriteFile(filepath.Join(folder, AboutFile), []byte(`{"study": "other"}`), 0o600)
+			return os.WriteFile(filepath.Join(folder, resultdir.AboutFile), []byte(`{"study": "other"}`), 0o600)
 		}},
 		"0.7.0, after the mark":    {then: nothing},
 		"0.7.0, after the results": {then: func(_, folder string) error { return os.RemoveAll(folder) }},
@@ -105,7 +106,7 @@ func TestAnInterruptedDeletionSparesCopies(t *testing.T) {
 				if hasModel(folder) != c.stays || !hasModel(folder+"-2") {
 					t.Errorf("the results stay: %v, want %v; their copy stays: %v", hasModel(folder), c.stays, hasModel(folder+"-2"))
 				}
-				if exists(filepath.Join(dir, ResultFile)) || !studyfiles.IsComplete(dir) {
+				if exists(filepath.Join(dir, studyfiles.ResultFile)) || !studyfiles.IsComplete(dir) {
 					t.Error("the deletion was not completed")
 				}
 			})
@@ -150,7 +151,7 @@ func TestResultsReturnAfterADeletionThatWasNotMarked(t *testing.T) {
 		makeRoom()
 
 		time.Sleep(2 * retryAfter)
-		if !exists(filepath.Join(folder, AboutFile)) {
+		if !exists(filepath.Join(folder, resultdir.AboutFile)) {
 			t.Error("the results have not been fetched again")
 		}
 	})

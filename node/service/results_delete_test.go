@@ -40,7 +40,7 @@ func TestDeletedResultsStayDeleted(t *testing.T) {
 		for _, file := range slices.Concat(kept, gone) {
 			require.NoError(t, os.WriteFile(file, nil, 0o600))
 		}
-		gone = append(gone, filepath.Join(folder, "model.json"), filepath.Join(e.dir(0), ResultFile), filepath.Join(e.dir(0), "state"))
+		gone = append(gone, filepath.Join(folder, "model.json"), filepath.Join(e.dir(0), studyfiles.ResultFile), filepath.Join(e.dir(0), "state"))
 
 		time.Sleep(idleInterval)
 		d, err := e.delete(0, endingName, false)

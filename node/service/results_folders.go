@@ -47,7 +47,7 @@ func (f *resultFolders) savePartial(p *proposal.Study, of *roster.Roster, at tra
 
 // write lets fillIn fill the folder of a study's results, unless they are complete or deleted. A new folder appears at once with
 // all its files, also after a crash. In an existing one, study.json is replaced last.
-func (f *resultFolders) write(p *proposal.Study, about *About, fillIn func(folder string) error) error {
+func (f *resultFolders) write(p *proposal.Study, about *resultdir.About, fillIn func(folder string) error) error {
 	f.Lock()
 	defer f.Unlock()
 	if studyfiles.IsDeleted(f.hospital.StudyDir(p.Hash)) {
@@ -58,7 +58,7 @@ func (f *resultFolders) write(p *proposal.Study, about *About, fillIn func(folde
 		if err := panics.Catch(func() error { return fillIn(folder) }); err != nil {
 			return err
 		}
-		return durable.WriteJSON(filepath.Join(folder, AboutFile), about)
+		return durable.WriteJSON(filepath.Join(folder, resultdir.AboutFile), about)
 	}
 	if folder, existing := partialResultsOf(f.hospital.Home, p); folder != "" && existing.Partial {
 		return fill(folder)

@@ -14,6 +14,7 @@ import (
 	"consilium/model/localfit"
 	"consilium/node/job"
 	"consilium/node/results/resultdir"
+	"consilium/node/store/studyfiles"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
@@ -68,7 +69,7 @@ func TestOnlyItsOwnHospitalLearnsThatAModelDoesNotFit(t *testing.T) {
 		shared, err := resultdir.ListFiles(folders[odd], resultdir.Participants)
 		require.NoError(t, err)
 		for _, file := range append(shared, resultdir.File{Name: "effects-1.csv"}) {
-			if own := read(folders[odd], file.Name); own == "" || file.Name != AboutFile && own != read(folders[0], file.Name) {
+			if own := read(folders[odd], file.Name); own == "" || file.Name != resultdir.AboutFile && own != read(folders[0], file.Name) {
 				t.Errorf("%s is empty, or differs between hospitals", file.Name)
 			}
 		}
@@ -77,7 +78,7 @@ func TestOnlyItsOwnHospitalLearnsThatAModelDoesNotFit(t *testing.T) {
 		var spec *study.Study
 		f.inBook(odd, func(p *proposal.Study) { spec = p.Spec })
 		dir := f.Hospital(odd).StudyDir(spec.Hash())
-		for _, text := range []string{string(answers.Answers), log(), read(dir, ResultFile), f.probe(odd, "/metrics").Body.String()} {
+		for _, text := range []string{string(answers.Answers), log(), read(dir, studyfiles.ResultFile), f.probe(odd, "/metrics").Body.String()} {
 			if strings.Contains(text, finding) {
 				t.Errorf("the finding is in:\n%s", text)
 			}
@@ -89,7 +90,7 @@ func TestOnlyItsOwnHospitalLearnsThatAModelDoesNotFit(t *testing.T) {
 		require.NoError(t, os.Remove(filepath.Join(dir, localfit.File)))
 		require.NoError(t, os.Mkdir(filepath.Join(dir, localfit.File), 0o700))
 		var fetched result
-		require.NoError(t, json.Unmarshal([]byte(read(dir, ResultFile)), &fetched))
+		require.NoError(t, json.Unmarshal([]byte(read(dir, studyfiles.ResultFile)), &fetched))
 		again := t.TempDir()
 		require.NoError(t, f.services[odd].place().Write(again, spec, fetched.State))
 		if got, want := read(again, localfit.File), read(folders[odd], localfit.File); got != want {

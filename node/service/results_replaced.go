@@ -30,7 +30,7 @@ func (f *resultFolders) keepReplaced(p *proposal.Study) (name string, round int,
 	if !about.Partial || studyfiles.IsDeleted(f.hospital.StudyDir(p.Hash)) {
 		return "", 0, nil
 	}
-	present, err := os.ReadFile(filepath.Join(folder, AboutFile))
+	present, err := os.ReadFile(filepath.Join(folder, resultdir.AboutFile))
 	if err != nil {
 		return "", 0, err
 	}
@@ -39,7 +39,7 @@ func (f *resultFolders) keepReplaced(p *proposal.Study) (name string, round int,
 	// made before a replacement that has not been completed.
 	for number := 1; ; number++ {
 		name = replacedPrefix + strconv.Itoa(number)
-		kept, err := durable.ReadFile(filepath.Join(folder, name, AboutFile))
+		kept, err := durable.ReadFile(filepath.Join(folder, name, resultdir.AboutFile))
 		switch {
 		case err != nil, bytes.Equal(kept, present):
 			return name, about.Round, err

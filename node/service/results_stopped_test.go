@@ -397,7 +397,7 @@ func TestAReplacedModelIsKeptAndRecorded(t *testing.T) {
 
 		// Each attempt to replace the results fails at its last write.
 		makeRoom := durable.SimulateFull(folder, func(name string) bool {
-			return filepath.Dir(name) == folder && strings.Contains(name, AboutFile) && e.adoptions(3) != nil
+			return filepath.Dir(name) == folder && strings.Contains(name, resultdir.AboutFile) && e.adoptions(3) != nil
 		})
 		e.meet(1)
 		makeRoom()

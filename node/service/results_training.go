@@ -60,7 +60,7 @@ func (c *Client) Training(ctx context.Context, name string, since int) (reports 
 }
 
 // partialResultsOf returns the folder of a study's results, complete or not, or "".
-func partialResultsOf(home string, p *proposal.Study) (folder string, about About) {
+func partialResultsOf(home string, p *proposal.Study) (folder string, about resultdir.About) {
 	f := resultdir.Scan(home).Of(p.Name, p.ID.String())
 	return f.Path, f.About
 }

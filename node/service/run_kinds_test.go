@@ -17,6 +17,7 @@ import (
 	"consilium/node/job"
 	"consilium/node/nodetest"
 	"consilium/node/record"
+	"consilium/node/results/resultdir"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
@@ -327,7 +328,7 @@ func left(t *testing.T, home, folder string) string {
 	entries, err := os.ReadDir(folder)
 	require.NoError(t, err)
 	for _, e := range entries {
-		if e.Name() != AboutFile {
+		if e.Name() != resultdir.AboutFile {
 			lines = append(lines, e.Name())
 		}
 	}

@@ -22,7 +22,7 @@ func TestTheLogNamesTheFolderOfASecondStudyOfAName(t *testing.T) {
 	for i, id := range []protocol.Hash{{1}, second.ID} { // before and after its own folder is written
 		folder := resultdir.Path(home, "pilot", i+1)
 		require.NoError(t, os.MkdirAll(folder, 0o700))
-		require.NoError(t, durable.WriteJSON(filepath.Join(folder, AboutFile), About{Study: id.String()}))
+		require.NoError(t, durable.WriteJSON(filepath.Join(folder, resultdir.AboutFile), resultdir.About{Study: id.String()}))
 		if line := describeFinished(home, second); !strings.HasSuffix(line, "results/pilot-2") {
 			t.Errorf("with %d folders: %s", i+1, line)
 		}

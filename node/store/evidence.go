@@ -14,7 +14,7 @@ import (
 // This file names and lists the files in which a home keeps proofs of misbehaviour. The warnings, the page and the audit record
 // all follow from these files, so they also cover what was found before a restart or by an earlier release.
 
-// EvidenceDir is the folder of these files in a home.
+// EvidenceDir is the folder of these files in a home. Anybody with the roster can verify them.
 const EvidenceDir = "evidence"
 
 // EvidenceFile identifies a proof.

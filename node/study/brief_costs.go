@@ -12,9 +12,6 @@ import (
 
 // This file has the sentences on collusion, dropouts and running time that a study's brief shares with the commands and the testnet.
 
-// Thousands writes a count with commas: 1,552.
-func Thousands(n int) string { return words.Thousands(n) }
-
 // Readers says what hospitals can read of each other in sums over at least smallest of them. Up to colluders hospitals may
 // combine their numbers.
 func Readers(smallest, colluders int) string {

@@ -1,16 +1,18 @@
 package training
 
 import (
+	"errors"
+
 	"consilium/model/curve"
 	"consilium/model/report"
 	"consilium/node"
+	"consilium/node/driver"
 	"consilium/node/driver/attendance"
 	"consilium/node/results/modelfile"
 	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
-	"errors"
 )
 
 // Source is a study that trains, in a home.
@@ -50,7 +52,7 @@ func (s Source) snapshot(r rounds.Reached) Snapshot {
 
 // Checkpoint returns the state that is saved in a folder, which need not be the study's.
 func (s Source) Checkpoint(dir string) (Snapshot, error) {
-	reached, _, err := rounds.ReadReached(dir)
+	reached, _, err := driver.ReadReached(dir)
 	return s.snapshot(reached), err
 }
 

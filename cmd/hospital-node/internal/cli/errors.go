@@ -14,6 +14,7 @@ import (
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/base/words"
 	"consilium/node"
+	"consilium/node/driver"
 	"consilium/node/invitation"
 	"consilium/node/job"
 	"consilium/node/roster"
@@ -106,7 +107,7 @@ func exitCode(err error) int {
 	case As[*testnet.QuorumError](err) || As[*job.QuorumError](err) || As[*AbsentError](err) || As[*NotJoinedError](err):
 		return exitQuorum
 	case As[*usageError](err) || As[*input.Error](err) || As[*service.WrongError](err) || As[*store.DamagedError](err) ||
-		As[*rounds.DiffersError](err) || As[*rounds.SetError](err) || As[*node.RemovedError](err) || is(store.ErrInUse) ||
+		As[*driver.DiffersError](err) || As[*rounds.SetError](err) || As[*node.RemovedError](err) || is(store.ErrInUse) ||
 		is(node.ErrNoHome) || As[*home.InputError](err):
 		return exitInput
 	case is(service.ErrNotRunning) || As[*NotAllowedError](err) || As[*node.NotAdmittedError](err) ||

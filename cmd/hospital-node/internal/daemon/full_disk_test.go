@@ -17,6 +17,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/record"
+	"consilium/node/results/resultdir"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
 )
@@ -163,8 +164,8 @@ func TestEveryWriteOfAStoppedTrainingMayFail(t *testing.T) {
 }
 
 // results reads the description of a study's results, which is empty while there are none.
-func (m *member) results(name string) (about service.About) {
-	text, err := durable.ReadFile(filepath.Join(m.dir, "results", name, service.AboutFile))
+func (m *member) results(name string) (about resultdir.About) {
+	text, err := durable.ReadFile(filepath.Join(m.dir, "results", name, resultdir.AboutFile))
 	if text != nil {
 		err = json.Unmarshal(text, &about)
 	}

@@ -121,7 +121,7 @@ func (f *federation) checkSameResult(members []*member, name string) {
 		}
 
 		var result struct{ State string }
-		text, err := os.ReadFile(filepath.Join(m.folder(name), service.ResultFile))
+		text, err := os.ReadFile(filepath.Join(m.folder(name), studyfiles.ResultFile))
 		require.NoError(f.t, errors.Join(err, json.Unmarshal(text, &result)))
 		holders[result.State] = append(holders[result.State], m.name)
 	}

@@ -18,6 +18,7 @@ import (
 	"consilium/model/curve"
 	"consilium/node/health"
 	"consilium/node/invitation"
+	"consilium/node/results/resultdir"
 	"consilium/node/service"
 	"consilium/node/store"
 	"consilium/node/study/noticelog"
@@ -58,8 +59,8 @@ func (h *hospital) checkFinalModels() {
 		folder := filepath.Dir(file)
 		model, _ := os.ReadFile(file)
 		report, _ := os.ReadFile(filepath.Join(folder, curve.ReportFile))
-		description, _ := os.ReadFile(filepath.Join(folder, service.AboutFile))
-		var about service.About
+		description, _ := os.ReadFile(filepath.Join(folder, resultdir.AboutFile))
+		var about resultdir.About
 		if json.Unmarshal(description, &about) != nil || model == nil {
 			continue
 		}

@@ -16,7 +16,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/curve"
 	"consilium/model/table"
-	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/node/trainer/packcheck"
 	"consilium/node/trainer/scriptpack"
@@ -207,7 +206,7 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 
 	a.Printf("%s values in %d tensors; metrics: %s\nA round trains for %.1f s, and a hospital posts about %s.\n"+
 		"The largest change of a value is %.2g (range), the length of the whole change %.2g (norm).\n",
-		study.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
+		words.Thousands(r.Values), r.Tensors, cmp.Or(strings.Join(r.Metrics, ", "), "none"), r.Seconds, words.Bytes(int64(r.Bytes)),
 		r.Change, r.Norm)
 	r.advise(a, b)
 	a.Printf("%s", f.estimate.describe(stated, r.Costs, r.Examples))
@@ -286,7 +285,7 @@ func (r *CheckReport) advise(a *cli.App, b *trainer.Bundle) {
 
 	if b.Fit() {
 		rounds := (r.Examples + timedBatch(b) - 1) / timedBatch(b)
-		a.Printf("A pass over these %s examples takes %s.\n", study.Thousands(r.Examples), words.Count(rounds, "round", "rounds"))
+		a.Printf("A pass over these %s examples takes %s.\n", words.Thousands(r.Examples), words.Count(rounds, "round", "rounds"))
 	}
 }
 

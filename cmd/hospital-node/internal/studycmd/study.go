@@ -18,7 +18,6 @@ import (
 	"consilium/model/outofrange"
 	"consilium/node"
 	"consilium/node/service"
-	"consilium/node/study"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 )
@@ -188,9 +187,9 @@ func listStudies(ctx context.Context, a *cli.App, f *Flags, name []string) (*stu
 		}
 		rows := ""
 		if l.AllPatients > 0 {
-			rows = fmt.Sprintf("%s of your %s", study.Thousands(l.RowsUsed), words.RowsOf(l.Rows, l.AllPatients))
+			rows = fmt.Sprintf("%s of your %s", words.Thousands(l.RowsUsed), words.RowsOf(l.Rows, l.AllPatients))
 		} else if l.Rows > 0 {
-			rows = fmt.Sprintf("%s of your %s patients", study.Thousands(l.RowsUsed), study.Thousands(l.Rows))
+			rows = fmt.Sprintf("%s of your %s patients", words.Thousands(l.RowsUsed), words.Thousands(l.Rows))
 		}
 		a.Printf("%-24s %-10s %s, %s  %s  %s\n", l.Name, l.State, l.AskedBy, l.Asked, rows, l.Now)
 
