@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"consilium/internal/base/processor"
 	"consilium/node/backup"
 	"consilium/node/health"
 	"consilium/protocol"
@@ -308,7 +309,7 @@ func (h *Hospital) Monitor() http.Handler {
 				http.StatusServiceUnavailable)
 			return
 		}
-		if stuck := h.stuckLoops(time.Now(), processorTime()); stuck != "" {
+		if stuck := h.stuckLoops(time.Now(), processor.Time()); stuck != "" {
 			http.Error(w, "the node is stuck: "+stuck, http.StatusServiceUnavailable)
 			return
 		}

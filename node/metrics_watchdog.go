@@ -6,8 +6,9 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"syscall"
 	"time"
+
+	"consilium/internal/base/processor"
 )
 
 const (
@@ -34,7 +35,7 @@ type watchdogs struct {
 // Watch probes a loop by calling alive every few seconds, until that fails or ctx ends. alive should block until the loop responds. A
 // loop that stops responding is reported under the name what by /healthz, `status` and `doctor`.
 func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Context) error) {
-	p := &watchdog{what, time.Now(), processorTime()}
+	p := &watchdog{what, time.Now(), processor.Time()}
 	h.watchdogs.Lock()
 	h.watchdogs.all = append(h.watchdogs.all, p)
 	h.watchdogs.Unlock()
@@ -55,7 +56,7 @@ func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Co
 		for alive(ctx) == nil {
 			h.watchdogs.Lock()
 			p.answered = time.Now()
-			p.cpuTime = processorTime()
+			p.cpuTime = processor.Time()
 			h.watchdogs.Unlock()
 			select {
 			case <-ctx.Done():
@@ -80,13 +81,4 @@ func (h *Hospital) stuckLoops(now time.Time, cpuTime time.Duration) string {
 		}
 	}
 	return strings.Join(all, "; ")
-}
-
-// processorTime returns the processor time that this process has used.
-func processorTime() time.Duration {
-	var usage syscall.Rusage
-	if err := syscall.Getrusage(syscall.RUSAGE_SELF, &usage); err != nil {
-		return 0
-	}
-	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }

@@ -13,6 +13,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/model/table"
+	"consilium/node/trainer/reads"
 )
 
 // VerbatimParts are the parts of a table for programs that open its file themselves. Whatever reads the file also reads a part.
@@ -59,7 +60,7 @@ func SplitVerbatim(ctx context.Context, dir, dictionary, file string, hospitals 
 	var files []durable.File
 	for h, part := range texts {
 		if isCompressed {
-			part = compress(part)
+			part = reads.Compress(part)
 		}
 		p.Files = append(p.Files, filepath.Join(dir, a.names[h]+".part"))
 		files = append(files, durable.File{Name: p.Files[h], Data: part})
@@ -111,12 +112,4 @@ func readUncompressed(file string) (text []byte, isCompressed bool, err error) {
 		text, err = io.ReadAll(r)
 	}
 	return text, true, err
-}
-
-func compress(text []byte) []byte {
-	var b bytes.Buffer
-	w := gzip.NewWriter(&b)
-	_, _ = w.Write(text) // into memory
-	_ = w.Close()
-	return b.Bytes()
 }

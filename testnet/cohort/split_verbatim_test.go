@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/node/trainer/reads"
 )
 
 func TestVerbatimPartsHaveTheLinesOfTheirHospitalsPatients(t *testing.T) {
@@ -24,7 +25,7 @@ func TestVerbatimPartsHaveTheLinesOfTheirHospitalsPatients(t *testing.T) {
 		}
 		wantsGzip := strings.HasSuffix(c.file, ".gz")
 		if wantsGzip {
-			text = compress(text)
+			text = reads.Compress(text)
 		}
 		require.NoError(t, os.WriteFile(c.file, text, 0o600))
 

@@ -81,10 +81,9 @@ func runNoise(ctx context.Context, opt Options) (Exhibit, error) {
 
 // learnWithNoise measures the accuracy of a task at one privacy level, on a share of its training rows.
 func learnWithNoise(task, folder string, epsilon, share float64, seeds int) (NoisePoint, error) {
-	p, err := measureNoiseCost(func(seed uint64) (*model.Program, []model.Split, error) {
+	return measureNoiseCost(func(seed uint64) (*model.Program, []model.Split, error) {
 		return testnet.Rehearsal(task, folder, epsilon, seed)
 	}, epsilon, share, seeds)
-	return NoisePoint(p), err
 }
 
 func (n *noiseExhibit) Section() Section {

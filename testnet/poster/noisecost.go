@@ -8,18 +8,10 @@ import (
 
 // This file measures how much accuracy differential privacy costs a task, by training it in the clear.
 
-// noiseCost is the test accuracy of a task at one privacy level.
-type noiseCost struct {
-	Epsilon   float64 `json:"epsilon"`   // 0: without noise
-	Patients  float64 `json:"patients"`  // mean number of training patients
-	Accuracy  float64 `json:"accuracy"`  // mean over the seeds
-	Deviation float64 `json:"deviation"` // standard deviation between the seeds
-}
-
 // measureNoiseCost trains once for each seed, with the noise that real hospitals would add. prepare returns the program for epsilon and
 // the hospitals' rows as a seed divides them; share is the fraction of the training rows that is used.
-func measureNoiseCost(prepare func(seed uint64) (*model.Program, []model.Split, error), epsilon, share float64, seeds int) (noiseCost, error) {
-	p := noiseCost{Epsilon: epsilon}
+func measureNoiseCost(prepare func(seed uint64) (*model.Program, []model.Split, error), epsilon, share float64, seeds int) (NoisePoint, error) {
+	p := NoisePoint{Epsilon: epsilon}
 	var squares float64
 	for seed := range uint64(seeds) {
 		program, splits, err := prepare(seed + 1)

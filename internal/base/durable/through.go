@@ -82,3 +82,12 @@ func Target(name string) (string, error) {
 	}
 	return "", &fs.PathError{Op: "write", Path: name, Err: syscall.ELOOP}
 }
+
+// Resolve returns an absolute path without symbolic links.
+func Resolve(name string) (string, error) {
+	absolute, err := filepath.Abs(name)
+	if err != nil {
+		return "", err
+	}
+	return filepath.EvalSymlinks(absolute)
+}

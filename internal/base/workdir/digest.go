@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"consilium/internal/base/durable"
 )
 
 // Digest returns a hash of the program that a command starts in a folder. It covers the code and the configuration files below that
@@ -27,7 +29,7 @@ func Digest(folder string, command []string, skip func(path string) bool) []byte
 		}
 
 		l.files = append(l.files, listed{word, path})
-		if script, err := resolve(path); err == nil && hasExtension(word, codeExtensions) {
+		if script, err := durable.Resolve(path); err == nil && hasExtension(word, codeExtensions) {
 			l.list(filepath.Dir(script), filepath.Dir(word))
 		}
 	}
@@ -87,7 +89,7 @@ type lister struct {
 }
 
 func (l *lister) list(folder, name string) {
-	folder, err := resolve(folder)
+	folder, err := durable.Resolve(folder)
 	if err != nil || l.visited[folder] {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 )
 
@@ -54,7 +55,7 @@ func Scan(folder string, command ...string) (*Source, error) {
 
 // scanFolder goes breadth first, so that the limits are spent on what is nearest to the program.
 func scanFolder(folder string) (*Source, error) {
-	root, err := resolve(folder)
+	root, err := durable.Resolve(folder)
 	if err != nil {
 		return nil, err
 	}
@@ -79,14 +80,6 @@ func scanFolder(folder string) (*Source, error) {
 		}
 	}
 	return s, nil
-}
-
-func resolve(path string) (string, error) {
-	absolute, err := filepath.Abs(path)
-	if err != nil {
-		return "", err
-	}
-	return filepath.EvalSymlinks(absolute)
 }
 
 func (s *Source) add(folder string, children []fs.DirEntry) {
@@ -166,7 +159,7 @@ func (s *Source) scriptPath(word string) string {
 	if !filepath.IsAbs(word) {
 		word = filepath.Join(s.root, word)
 	}
-	folder, err := resolve(filepath.Dir(word))
+	folder, err := durable.Resolve(filepath.Dir(word))
 	if err != nil || !hasExtension(word, codeExtensions) || !contains(folder, filepath.Base(word)) {
 		return ""
 	}

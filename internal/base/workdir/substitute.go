@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"consilium/internal/base/durable"
 )
 
 // Substitute makes the program find a copy of the file replacement where a relative path would have led it to original. The original
@@ -36,18 +38,18 @@ func (f *Folder) Substitute(original, replacement string) error {
 // pathsOf returns the absolute paths of a file: as it is named, with the links to its folder resolved, and with all links resolved.
 func pathsOf(file string) ([]string, error) {
 	if !filepath.IsAbs(file) {
-		current, err := resolve(".")
+		current, err := durable.Resolve(".")
 		if err != nil {
 			return nil, err
 		}
 		file = filepath.Join(current, file)
 	}
 
-	folder, err := resolve(filepath.Dir(file))
+	folder, err := durable.Resolve(filepath.Dir(file))
 	if err != nil {
 		return nil, err
 	}
-	target, err := resolve(file)
+	target, err := durable.Resolve(file)
 	return slices.Compact([]string{filepath.Clean(file), filepath.Join(folder, filepath.Base(file)), target}), err
 }
 

@@ -40,7 +40,7 @@ func Granted(dir string) (string, error) {
 // earlier one. Its links are resolved, so that none can redirect the study later.
 func (s Site) Approve(dir, folder string) error {
 	if folder != "" {
-		resolved, err := resolve(folder)
+		resolved, err := durable.Resolve(folder)
 		if err != nil {
 			return err
 		}

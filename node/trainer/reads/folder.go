@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/account"
+	"consilium/internal/base/durable"
 )
 
 // Locate returns the part of a rehearsal's folder that belongs at a path. That folder may be laid out like the author's project, as
@@ -41,14 +42,6 @@ func IsDir(name string) bool {
 	return err == nil && info.IsDir()
 }
 
-func resolve(name string) (string, error) {
-	absolute, err := filepath.Abs(name)
-	if err != nil {
-		return "", err
-	}
-	return filepath.EvalSymlinks(absolute)
-}
-
 // entry is a regular file or a subfolder of a hospital's folder.
 type entry struct {
 	fs.FileInfo
@@ -65,7 +58,7 @@ func list(folder string) (all []entry, err error) {
 
 // visit goes through a folder's contents, breadth first. It follows the links that stay inside, and refuses any other.
 func visit(folder string, see func(entry)) error {
-	top, err := resolve(folder)
+	top, err := durable.Resolve(folder)
 	if err != nil {
 		return unreadable(folder, err)
 	}
@@ -120,7 +113,7 @@ func (e entry) children(top string) (all []entry, err error) {
 	for _, d := range found {
 		child := entry{name: path.Join(e.name, d.Name()), original: filepath.Join(e.original, d.Name()), parents: parents}
 		if d.Type()&fs.ModeSymlink != 0 {
-			child.original, err = resolve(child.original)
+			child.original, err = durable.Resolve(child.original)
 			if err != nil || !account.Within(top, child.original) || slices.Contains(parents, child.original) {
 				return nil, errStrayLink
 			}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/base/workdir"
 	"consilium/internal/test/require"
 	"consilium/model/table"
@@ -91,7 +92,7 @@ func TestAFolderIsRefusedUnlessItsSandboxHidesIt(t *testing.T) {
 }
 
 func TestNoLinkRedirectsAGrant(t *testing.T) {
-	top, err := resolve(folderWith(t, "approved/a", "a", "other/a", "a"))
+	top, err := durable.Resolve(folderWith(t, "approved/a", "a", "other/a", "a"))
 	require.NoError(t, err)
 	expectOutput(t, top, "ln -s approved current", "")
 	require.NoError(t, Site{}.Approve(top+"/study", top+"/current"))

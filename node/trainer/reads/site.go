@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"consilium/internal/base/account"
+	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 )
 
@@ -68,7 +69,7 @@ func (s Site) Provide(folder string) (Data, error) {
 		return data, err
 	}
 
-	if resolved, _ := resolve(folder); !data.InPlace || resolved != folder {
+	if resolved, _ := durable.Resolve(folder); !data.InPlace || resolved != folder {
 		err = s.Check(folder)
 	}
 	if err != nil || !data.InPlace {
@@ -82,11 +83,11 @@ func (s Site) locate(folder string) (Data, error) {
 	if !filepath.IsAbs(folder) {
 		return Data{}, fmt.Errorf("%q is not a full path: name the folder from the top, as in /srv/studies/ecg", folder)
 	}
-	resolved, err := resolve(folder)
+	resolved, err := durable.Resolve(folder)
 	if err != nil {
 		return Data{}, unreadable(folder, err)
 	}
-	home, err := resolve(s.home)
+	home, err := durable.Resolve(s.home)
 	if err != nil {
 		return Data{}, err
 	}
@@ -97,7 +98,7 @@ func (s Site) locate(folder string) (Data, error) {
 
 	// The sandbox has an archive at the path that was bound, even if that is a link here.
 	for _, archive := range s.archives {
-		top, _ := resolve(archive) // nothing is relative to ""
+		top, _ := durable.Resolve(archive) // nothing is relative to ""
 		if below, err := filepath.Rel(top, resolved); err == nil && filepath.IsLocal(below) {
 			return Data{Folder: filepath.Join(archive, below), InPlace: true}, nil
 		}

@@ -124,7 +124,7 @@ func (s *Spec) Render(rows []byte, patients []int, d *table.Dictionary) ([]byte,
 	}
 
 	if strings.HasSuffix(s.Path, ".gz") {
-		return compress(text.Bytes()), nil
+		return Compress(text.Bytes()), nil
 	}
 	return text.Bytes(), nil
 }
@@ -168,7 +168,8 @@ func (c Column) format(cell string) string {
 	return whole + cmp.Or(c.Decimal, ".") + fraction
 }
 
-func compress(text []byte) []byte {
+// Compress returns a text in the format of gzip.
+func Compress(text []byte) []byte {
 	var b bytes.Buffer
 	w := gzip.NewWriter(&b)
 	_, _ = w.Write(text) // into memory

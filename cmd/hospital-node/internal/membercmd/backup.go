@@ -114,7 +114,7 @@ func runBackup(a *cli.App, f *backupFlags) (*backupReport, error) {
 
 // checkDestination refuses a destination inside the home, and an existing file that is not encrypted by age.
 func (f *backupFlags) checkDestination() error {
-	home, err := resolvePath(f.home)
+	home, err := durable.Resolve(f.home)
 	if err != nil {
 		return err
 	}
@@ -122,7 +122,7 @@ func (f *backupFlags) checkDestination() error {
 	if err != nil {
 		return err
 	}
-	folder, err := resolvePath(filepath.Dir(target))
+	folder, err := durable.Resolve(filepath.Dir(target))
 	if err != nil {
 		return err
 	}
@@ -134,15 +134,6 @@ func (f *backupFlags) checkDestination() error {
 		return nil
 	}
 	return fmt.Errorf("%s exists and is not a backup: name another file", f.file)
-}
-
-// resolvePath returns an absolute path without symbolic links.
-func resolvePath(name string) (string, error) {
-	absolute, err := filepath.Abs(name)
-	if err != nil {
-		return "", err
-	}
-	return filepath.EvalSymlinks(absolute)
 }
 
 func newRestore(a *cli.App) *cobra.Command {
