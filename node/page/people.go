@@ -87,11 +87,7 @@ func (p *people) save() error {
 	now := time.Now()
 	maps.DeleteFunc(p.Links, func(_ string, l link) bool { return now.After(l.Until) })
 	maps.DeleteFunc(p.Sessions, func(_ string, s session) bool { return now.After(s.Until) })
-	data, err := json.MarshalIndent(p, "", "  ")
-	if err != nil {
-		return err
-	}
-	return durable.WriteFile(p.file, append(data, '\n'), 0o600)
+	return durable.WritePrivateJSON(p.file, p)
 }
 
 // token returns 128 random bits, encoded for use in a URL or cookie.

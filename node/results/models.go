@@ -42,7 +42,7 @@ func Model(folder string, p *model.Program, s model.State) error {
 	if p.FitError(s) != nil {
 		return nil
 	}
-	return writeJSON(filepath.Join(folder, ModelFile), modelForm{
+	return durable.WritePrivateJSON(filepath.Join(folder, ModelFile), modelForm{
 		Task:         p.Plan().Task.Name,
 		Features:     p.WeightNames(),
 		Weights:      s.Weights,
@@ -61,7 +61,7 @@ type predictionsForm struct {
 
 // Predictions writes a hospital's predictions for its test rows, which are its result if the study reveals no model.
 func Predictions(folder, task string, predictions []float64) error {
-	return writeJSON(filepath.Join(folder, PredictionsFile), predictionsForm{task, predictions})
+	return durable.WritePrivateJSON(filepath.Join(folder, PredictionsFile), predictionsForm{task, predictions})
 }
 
 // Trained is a model that a program trained, with the program.
@@ -92,7 +92,7 @@ func DemoManifest(folder string, b *trainer.Bundle, d *table.Dictionary, s train
 			m.Variables = append(m.Variables, v.Name)
 		}
 	}
-	return writeJSON(filepath.Join(folder, modelfile.ManifestFile), m)
+	return durable.WritePrivateJSON(filepath.Join(folder, modelfile.ManifestFile), m)
 }
 
 // Networks writes the models of a study's nnet questions as safetensors, and any other model for predict.
@@ -163,14 +163,6 @@ func readTrained(folder, file string) (*Trained, error) {
 		t.Values, err = t.Plan.ReadTrained(tensors)
 	}
 	return t, err
-}
-
-func writeJSON(file string, value any) error {
-	text, err := json.MarshalIndent(value, "", "  ")
-	if err != nil {
-		return err
-	}
-	return durable.WriteFile(file, append(text, '\n'), 0o600)
 }
 
 // Folder returns the folder in a home that has the results of a study.

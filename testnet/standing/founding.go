@@ -68,11 +68,7 @@ func (f Playground) digestTable(file string) string {
 }
 
 func (o founding) write(dir string) error {
-	text, err := json.MarshalIndent(o, "", "  ")
-	if err != nil {
-		return err
-	}
-	return durable.WriteFile(filepath.Join(dir, foundingFile), append(text, '\n'), 0o600)
+	return durable.WritePrivateJSON(filepath.Join(dir, foundingFile), o)
 }
 
 // readFounding returns nil for a testnet that has none.

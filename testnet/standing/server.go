@@ -61,11 +61,7 @@ func (f *Federation) Standing() (all []Status) {
 
 // Keep writes the list of hospitals, for Reopen.
 func (f *Federation) Keep() error {
-	text, err := json.MarshalIndent(f.Standing(), "", "  ")
-	if err != nil {
-		return err
-	}
-	return durable.WriteFile(filepath.Join(f.Dir, membersFile), append(text, '\n'), 0o600)
+	return durable.WritePrivateJSON(filepath.Join(f.Dir, membersFile), f.Standing())
 }
 
 // Reopen returns the federation that is already in a folder, or nil.

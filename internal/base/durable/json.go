@@ -18,10 +18,15 @@ func ReadFile(name string) ([]byte, error) {
 
 // WriteJSON writes a value as indented JSON that everybody may read.
 // It replaces the file atomically, as [WriteFile] does.
-func WriteJSON(name string, value any) error {
+func WriteJSON(name string, value any) error { return writeJSON(name, value, 0o644) }
+
+// WritePrivateJSON is [WriteJSON] for a file that only its owner may read.
+func WritePrivateJSON(name string, value any) error { return writeJSON(name, value, 0o600) }
+
+func writeJSON(name string, value any, mode fs.FileMode) error {
 	data, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
 		return err
 	}
-	return WriteFile(name, append(data, '\n'), 0o644)
+	return WriteFile(name, append(data, '\n'), mode)
 }
