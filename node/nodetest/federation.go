@@ -148,11 +148,6 @@ func (f *Federation) Simulate() *simnet.Simnet {
 // delay of -1 loses the packet. The function is called concurrently.
 func (f *Federation) Delay(delay func(from, to int) time.Duration) { f.delay.Store(&delay) }
 
-// Simulated starts the network of Simulate, and returns it with a function that creates hosts on it.
-func Simulated() (*simnet.Simnet, HostMaker) {
-	return startNetwork(func(int, int) time.Duration { return latency })
-}
-
 func startNetwork(delay func(from, to int) time.Duration) (*simnet.Simnet, HostMaker) {
 	net := simhost.NewNetwork(delay)
 	net.Start()
