@@ -78,11 +78,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add([]byte("\xef\xbb\xbfx"), "utf-8")
 	f.Add([]byte("x"), "shift_jis")
 	f.Fuzz(func(t *testing.T, data []byte, encoding string) {
-		named, err := LookupEncoding(encoding)
-		if err != nil {
-			return
-		}
-		if text, err := decode(data, named); err == nil && !utf8.Valid(text) {
+		if text, err := decode(data, encoding); err == nil && !utf8.Valid(text) {
 			t.Errorf("%q as %q is no UTF-8: %q", data, encoding, text)
 		}
 	})

@@ -13,7 +13,7 @@ type Options struct {
 	RoundsPatients func() bool
 	// Rules are those under which the table's study began.
 	Rules Rules
-	// IsUnchecked is for a snapshot of a release up to 0.17.0, whose text may be damaged.
+	// IsUnchecked reads damaged text too, as a snapshot of a release up to 0.17.0 may have it.
 	IsUnchecked bool
 
 	// HasDot tells a draft that a question takes every variable as an input, as y ~ . does.

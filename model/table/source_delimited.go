@@ -35,17 +35,12 @@ func openDelimited(data []byte, m *Mapping) (*sheet, error) {
 }
 
 // decode turns the file into UTF-8.
-func (s *sheet) decode(data []byte, m *Mapping) error {
-	named, err := LookupEncoding(m.Encoding)
-	if err != nil {
-		return err
-	}
-
-	s.encoding = describeEncoding(data, m.Encoding)
+func (s *sheet) decode(data []byte, m *Mapping) (err error) {
+	s.encoding, _ = describeEncoding(data, m.Encoding)
 	if m.Options.IsUnchecked {
-		s.text, err = decodeUnchecked(data, named)
+		s.text, err = decodeUnchecked(data, m.Encoding)
 	} else {
-		s.text, err = decode(data, named)
+		s.text, err = decode(data, m.Encoding)
 	}
 	return err
 }

@@ -3,9 +3,9 @@ package table
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/charmap"
@@ -34,33 +34,60 @@ func LookupEncoding(name string) (encoding.Encoding, error) {
 	return known, nil
 }
 
-// NotUTF8Error says that a file needs its encoding named.
-type NotUTF8Error struct{ Line int }
+// EncodingError says that a file is not in the encoding by which it was read.
+type EncodingError struct{ text string }
 
-func (e *NotUTF8Error) Error() string {
-	return fmt.Sprintf("line %d is not UTF-8. Excel's plain CSV is the usual cause, which in Western Europe is windows-1252. Save the file "+
-		`as "CSV UTF-8", or name its encoding: --encoding windows-1252, or encoding = "windows-1252" in table.toml`, e.Line)
+func (e *EncodingError) Error() string { return e.text }
+
+func wrongEncoding(format string, args ...any) error {
+	return &EncodingError{fmt.Sprintf(format, args...)}
 }
 
-var errNotText = errors.New("it is not a text file: export the table as CSV UTF-8, or as an Excel workbook (.xlsx). UTF-16 without a " +
-	"byte order mark needs --encoding utf-16le")
+const (
+	notUTF8 = "line %d is not UTF-8. Excel's plain CSV is the usual cause, which in Western Europe is windows-1252. Save the file as " +
+		`"CSV UTF-8", or name its encoding: --encoding windows-1252, or encoding = "windows-1252" in table.toml or a manifest`
+	notText = "it is not a text file: export the table as CSV UTF-8, or as an Excel workbook (.xlsx). UTF-16 without a byte order mark " +
+		"needs --encoding utf-16le"
+	notAsMarked = "line %d is damaged, since it is not %s as the file's byte order mark says: correct it, or export the table again"
+	notAsNamed  = `line %d is not %s: name the right encoding, or save the file as "CSV UTF-8"`
+	isUTF8      = "it is UTF-8, which %s would garble: give --encoding utf-8. Tables that differ in their encodings need a table.toml each"
+)
 
 // decode returns a file's text as UTF-8. A byte order mark overrides the named encoding, and is dropped.
-func decode(data []byte, named encoding.Encoding) ([]byte, error) {
+func decode(data []byte, name string) ([]byte, error) {
+	named, err := LookupEncoding(name)
+	if err != nil {
+		return nil, err
+	}
 	var decoder transform.Transformer = named.NewDecoder()
 	if named == unicode.UTF8 { // its decoder would replace what the validator has to see
 		decoder = transform.Nop
 	}
 
 	text, _, err := transform.Bytes(transform.Chain(unicode.BOMOverride(decoder), encoding.UTF8Validator), data)
+	isInvalid := err != nil
+	used, isMarked := describeEncoding(data, name)
+	if used != "UTF-8" { // other decoders replace what they cannot read
+		text, _, isInvalid = bytes.Cut(text, []byte("\ufffd"))
+	}
+
+	line := 1 + max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r")))
 	switch {
-	case isBinary(text) || err != nil && isBinary(data):
-		return nil, errNotText
-	case err != nil:
-		return nil, &NotUTF8Error{Line: 1 + max(bytes.Count(text, []byte("\n")), bytes.Count(text, []byte("\r")))}
+	case isBinary(text), isInvalid && used == "UTF-8" && isBinary(data):
+		return nil, wrongEncoding(notText)
+	case isInvalid && isMarked:
+		return nil, wrongEncoding(notAsMarked, line, used)
+	case isInvalid && used == "UTF-8":
+		return nil, wrongEncoding(notUTF8, line)
+	case used != "UTF-8" && used != "UTF-16" && utf8.Valid(data) && !isASCII(data):
+		return nil, wrongEncoding(isUTF8, used)
+	case isInvalid, line == 1 && bytes.ContainsAny(data, "\r\n"):
+		return nil, wrongEncoding(notAsNamed, line, used)
 	}
 	return text, nil
 }
+
+func isASCII(valid []byte) bool { return utf8.RuneCount(valid) == len(valid) }
 
 // isBinary reports whether more than a hundredth of a file's first bytes are zeros. Fewer are damage, or the padding at its end.
 func isBinary(data []byte) bool {
@@ -69,14 +96,17 @@ func isBinary(data []byte) bool {
 	return 100*bytes.Count(start, []byte{0}) > len(start)
 }
 
-// describeEncoding names for a report what [decode] has read.
-func describeEncoding(data []byte, name string) string {
-	name = strings.ToLower(name)
-	switch {
-	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")), strings.HasPrefix(name, "utf-16"):
-		return "UTF-16"
-	case bytes.HasPrefix(data, []byte("\ufeff")), name == "", name == UTF8, name == "utf8":
-		return "UTF-8"
+// describeEncoding names the encoding by which [decode] reads a file, and reports whether a byte order mark has chosen it.
+func describeEncoding(data []byte, name string) (used string, isMarked bool) {
+	switch name = strings.ToLower(name); {
+	case bytes.HasPrefix(data, []byte("\xff\xfe")), bytes.HasPrefix(data, []byte("\xfe\xff")):
+		return "UTF-16", true
+	case bytes.HasPrefix(data, []byte("\ufeff")):
+		return "UTF-8", true
+	case strings.HasPrefix(name, "utf-16"):
+		return "UTF-16", false
+	case name == "", name == UTF8, name == "utf8":
+		return "UTF-8", false
 	}
-	return name
+	return name, false
 }

@@ -31,7 +31,11 @@ func TestNoEncodingIsGuessed(t *testing.T) {
 		{"a,b\r\n1,x\r\n2,M\xfcller\r\n", "", "line 3 is not UTF-8"},
 		{"a,b\r1,x\r2,M\xfcller\r", "", "line 3 is not UTF-8"},
 		{"a,b\n2,M\xfcller\n", "utf-8", "line 2 is not UTF-8"},
-		{"\ufeffa,b\n2,M\xfcller\n", "windows-1252", "line 2 is not UTF-8"},
+		{"\ufeffa,b\n2,M\xfcller\n", "windows-1252", "line 2 is damaged"},
+		{"\xff\xfea\x00\n\x00\x00\xd8b\x00", "", "line 2 is damaged"},
+		{"a,b\n1,x\n2,fr\x81her\n", "windows-1252", "line 3 is not windows-1252"},
+		{"a,b\n2,Müller\n", "windows-1252", "it is UTF-8, which windows-1252 would garble"},
+		{"a,b\n2,M\xfcller \n", "utf-16le", "line 1 is not UTF-16"},
 		{long + "2,\xc3", "", "line 5002 is not UTF-8"},
 		{"a\x00,\x00b\x00\n\x001\x00,\x002\x00\n\x00", "", "--encoding utf-16le"},
 	} {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
 )
 
@@ -13,10 +12,11 @@ import (
 
 // decodeUnchecked is [decode] for a snapshot of a release up to 0.17.0, in which a byte order mark overrides nothing, and damaged UTF-8
 // becomes U+FFFD. Patients are known by a hash of their cells, so these must not change.
-func decodeUnchecked(data []byte, named encoding.Encoding) (text []byte, err error) {
+func decodeUnchecked(data []byte, name string) (text []byte, err error) {
+	named, err := LookupEncoding(name)
 	if named == unicode.UTF8 {
 		text = bytes.ToValidUTF8(data, []byte("\ufffd"))
-	} else {
+	} else if err == nil {
 		text, err = named.NewDecoder().Bytes(data)
 	}
 	return bytes.TrimPrefix(text, []byte("\ufeff")), err

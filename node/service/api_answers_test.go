@@ -79,7 +79,7 @@ func TestResultsComeFromTheStoredAnswersAlone(t *testing.T) {
 			}
 		}
 
-		key, err := age.GenerateX25519Identity()
+		key, err := age.GenerateHybridIdentity()
 		require.NoError(t, err)
 		var saved bytes.Buffer
 		_, err = backup.Write(&saved, home, backup.About{}, key.Recipient())

@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/test/require"
+	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
 )
@@ -16,9 +17,10 @@ func TestAProgramThatIsPackedAgainKeepsItsStudy(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const joint = "[joint_norms]\nchannels = [4]\notherwise = 'It has BatchNorm.'\n"
 		s := newFederation(t, 3).services[0]
+		number := study.Computations[study.Program] // without it, the studies would be those of an earlier release
 		filesOf := func(name, keys string) map[string][]byte {
 			return map[string][]byte{
-				proposal.StudyFile: fmt.Appendf(nil, "name = %q\n[program]\nfile = 'p.toml'\n", name),
+				proposal.StudyFile: fmt.Appendf(nil, "computation = %d\nname = %q\n[program]\nfile = 'p.toml'\n", number, name),
 				"p.toml":           []byte("method = 'fit'\n" + keys + "[[tensor]]\nname = 'w'\ndtype = 'F32'\n[[file]]\nname = 'a.py'\ntext = ''\n"),
 			}
 		}

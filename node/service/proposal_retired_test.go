@@ -48,8 +48,12 @@ Odds = "glmer(died ~ age + (1 | hospital), binomial)"
 		f.until(0, "mixed", "has ended here", func(l Listed) bool { return strings.Contains(l.Now, methodIsGone) })
 
 		files := map[string][]byte{proposal.StudyFile: []byte(text), "dictionary.toml": []byte(dictionary)}
-		if _, err := client.Propose(t.Context(), Wanted{Person: "L. Keller", Files: files}); err == nil {
+		if again, err := client.Propose(t.Context(), Wanted{Person: "L. Keller", Files: files}); err == nil && !again.Known {
 			t.Error("it is proposed again")
+		}
+		files[proposal.StudyFile] = []byte(strings.Replace(text, "mixed", "other", 1))
+		if _, err := client.Propose(t.Context(), Wanted{Person: "L. Keller", Files: files, Again: true}); err == nil {
+			t.Error("it is proposed under another name")
 		}
 	})
 }

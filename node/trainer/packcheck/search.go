@@ -82,8 +82,12 @@ func (p *Patients) classifyRows(name string, data []byte) Content {
 
 	// Reading it as a table decodes workbooks and other encodings, and finds columns that were moved or left out.
 	packed, err := table.ReadLines(data, &table.Mapping{Row: "all"})
-	if _, is := errors.AsType[*table.NotUTF8Error](err); is { // no file may escape the search, and this encoding reads any bytes
-		packed, err = table.ReadLines(data, &table.Mapping{Row: "all", Encoding: "windows-1252"})
+	if _, is := errors.AsType[*table.EncodingError](err); is { // no file may escape the search, and this reads any bytes
+		anyBytes := &table.Mapping{Row: "all", Encoding: "windows-1252", Options: table.Options{IsUnchecked: true}}
+		if bytes.HasPrefix(data, []byte("\xff\xfe")) {
+			anyBytes.Encoding = "utf-16le"
+		}
+		packed, err = table.ReadLines(data, anyBytes)
 	}
 	if err != nil || len(packed.Rows) == 0 {
 		return nothing

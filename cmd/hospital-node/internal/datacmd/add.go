@@ -103,6 +103,9 @@ func addData(ctx context.Context, a *cli.App, home string, source tables.Import)
 	}
 	a.Printf("%s: %s.\n", tables.Describe(added.Table), r.describePatients())
 	printMapping(a, added.Mapping)
+	if encoding := added.Table.Cut.Encoding; encoding != "" {
+		a.Printf("Text without a byte order mark is read as %s, until --encoding names another encoding.\n", encoding)
+	}
 
 	studies, err := catalogue.Read(home)
 	if err != nil { // as before the first roster
@@ -137,9 +140,6 @@ func printMapping(a *cli.App, c mappings.Choice) {
 		a.Warnf("%s.", c.Warning)
 	}
 	a.Printf("%s\n", c)
-	if c.Encoding != "" {
-		a.Printf("Text without a byte order mark is read as %s, until --encoding names another encoding.\n", c.Encoding)
-	}
 }
 
 func (r *dataAddReport) describePatients() string {
