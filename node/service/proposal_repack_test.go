@@ -38,8 +38,8 @@ func TestAProgramThatIsPackedAgainKeepsItsStudy(t *testing.T) {
 			isSame         bool
 		}{
 			"finding":    {"", "faults = ['New.']\n", true},
-			"correction": {"corrections = ['training_step']\n", "", true},
-			"joint":      {"faults = ['It has BatchNorm.']\n", joint, true},
+			"correction": {"corrections = ['training_step']\n", "", false},
+			"joint":      {"faults = ['It has BatchNorm.']\n", joint, false},
 			"local":      {joint, "", false},
 			"arguments":  {"run = ['a.py']\n", "run = ['a.py', '-w']\n", false},
 		} {

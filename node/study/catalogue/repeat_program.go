@@ -21,17 +21,27 @@ const (
 	SameTraining          // also the model and the loop, which can depend on pretrained weights or on the environment
 )
 
-// HasFiles reports whether a study was proposed with these files, whose program may have been packed again.
+// HasFiles reports whether a study was proposed with these files, whose program may have been packed again with other findings.
 func HasFiles(s *proposal.Study, files map[string][]byte) bool {
 	stored := s.Proposal.Files
 	if s.Spec.Kind() == study.Program {
 		name := s.Spec.External.File
-		if b, err := trainer.ParseBundle(files[name]); err == nil && CompareProgram(s, b) == SameTraining {
+		if pack := withoutFindings(files[name]); pack != nil && bytes.Equal(pack, withoutFindings(stored[name])) {
 			stored = maps.Clone(stored)
 			stored[name] = files[name]
 		}
 	}
 	return maps.EqualFunc(stored, files, bytes.Equal)
+}
+
+// withoutFindings encodes a pack without what the checks have found, which depends on the proposer's rows. It is nil for an invalid one.
+func withoutFindings(pack []byte) []byte {
+	b, err := trainer.ParseBundle(pack)
+	if err != nil {
+		return nil
+	}
+	b.Faults = nil
+	return b.Encode()
 }
 
 // CompareProgram compares a pack with the program of a study.
