@@ -2,12 +2,15 @@ package job
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"consilium/internal/base/durable"
 	"consilium/node"
+	"consilium/node/record"
 	"consilium/node/store"
 	"consilium/node/store/studyfiles"
 	"consilium/node/study"
@@ -48,6 +51,21 @@ func FindByHand(home string, written *study.Study, t protocol.Thresholds) (*ByHa
 // AsWritten returns a study that gets no defaults, because others have begun it without them.
 func AsWritten(written *study.Study) *ByHand {
 	return &ByHand{Study: written, Written: written.Hash(), Text: string(written.Text())}
+}
+
+// Retired returns why the study cannot go on in a home, or nil. A finished one needs no method any longer.
+func (b *ByHand) Retired(home string) error {
+	why := b.Study.Retired()
+	if why == nil {
+		return nil
+	}
+
+	hash := b.Study.Hash().String()
+	events, err := record.Outline(home)
+	if slices.ContainsFunc(events, func(e record.Event) bool { return e.Kind == record.Ended && e.Hash == hash && e.Result != "" }) {
+		return nil
+	}
+	return errors.Join(why, err)
 }
 
 // Save makes the home remember the study. The caller holds the home's lock.

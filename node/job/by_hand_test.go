@@ -7,6 +7,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node"
+	"consilium/node/record"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -53,4 +54,25 @@ func TestAFileStandsForOneStudyInAHome(t *testing.T) {
 			t.Errorf("got %q, want the text as it was written", s.Text())
 		}
 	})
+}
+
+func TestARetiredMethodStopsOnlyAnUnfinishedFile(t *testing.T) {
+	const dictionary = "[variable]\nage = {range = [0, 120]}\ndied = {levels = ['no', 'yes']}\n"
+	text := asking("", `nnet(died ~ age, optimiser = "lbfgs")`)
+	s, err := study.Parse([]byte(text), func(string) ([]byte, error) { return []byte(dictionary), nil })
+	require.NoError(t, err)
+	home := t.TempDir()
+	log, err := record.Open(home)
+	require.NoError(t, err)
+	defer log.Close()
+
+	end := func(hash protocol.Hash, why error) error {
+		r := &Recorder{record: log, event: record.Event{Study: s.Name, Hash: hash.String()}}
+		require.NoError(t, r.End([]byte("state"), why))
+		return AsWritten(s).Retired(home)
+	}
+	if end(protocol.Hash{1}, nil) == nil || end(s.Hash(), os.ErrClosed) == nil {
+		t.Error("a file without a result may go on")
+	}
+	require.NoError(t, end(s.Hash(), nil))
 }

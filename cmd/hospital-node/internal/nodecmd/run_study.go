@@ -321,7 +321,7 @@ func (f *runFlags) readFiles() (home node.Settings, r *roster.Roster, byHand *jo
 	} else if byHand, err = job.FindByHand(f.home, written, r.Thresholds()); err != nil {
 		return home, nil, nil, fmt.Errorf("%s: %w", f.study, err)
 	}
-	if why := byHand.Study.Retired(); why != nil {
+	if why := byHand.Retired(f.home); why != nil {
 		err = fmt.Errorf("%s was begun by an earlier release and cannot go on, but the home keeps what it has so far: %w", f.study, why)
 	}
 	return home, r, byHand, err
