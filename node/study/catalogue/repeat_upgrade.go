@@ -20,9 +20,14 @@ import (
 type UpgradeError struct {
 	Earlier *Entry
 	shared  string // "name", "question", "program command" or "outcome"
+	retired error  // why the proposal would be refused even with Request.Again, or nil
 }
 
 func (e *UpgradeError) Error() string {
+	if e.retired != nil {
+		return e.retired.Error()
+	}
+
 	risk := "A second study can reveal more than either does alone"
 	if e.Earlier.Study.Spec.Privacy != nil {
 		risk = "A second private study spends the budget again"
@@ -56,7 +61,7 @@ func (c *Catalogue) CheckUpgrade(files map[string][]byte) error {
 				return nil
 			}
 		case isOpen || e.State == proposal.Finished || e.Study.Begun():
-			found = &UpgradeError{Earlier: e, shared: subjects[shared].kind}
+			found = &UpgradeError{Earlier: e, shared: subjects[shared].kind, retired: spec.Retired()}
 		}
 	}
 	return found
@@ -65,7 +70,8 @@ func (c *Catalogue) CheckUpgrade(files map[string][]byte) error {
 // subject is something by which a study is recognised in any release.
 type subject struct{ kind, value string }
 
-// subjectsOf lists a study's subjects. It reads the questions from their texts, since this release may refuse a stored one.
+// subjectsOf lists a study's subjects. A question counts by its function, outcome and variables, which no spelling changes. Its text counts
+// too, since this release may refuse a stored one.
 func subjectsOf(s *study.Study, files map[string][]byte) []subject {
 	all := []subject{{"name", s.Name}}
 	for _, title := range slices.Sorted(maps.Keys(s.Analysis)) {
@@ -73,6 +79,12 @@ func subjectsOf(s *study.Study, files map[string][]byte) []subject {
 			all = append(all, outcomeOf(call.Outcome.Names()...))
 		} else {
 			all = append(all, subject{"question", strings.ToLower(study.CanonicalQuestion(s.Analysis[title]))})
+		}
+	}
+	if s.Asks() {
+		for _, q := range s.Questions() {
+			function, outcome := q.Topic()
+			all = append(all, subject{"question", fmt.Sprintf("%s(%s ~ %s)", function, setOf(outcome), setOf(q.Variables()))})
 		}
 	}
 
@@ -92,11 +104,14 @@ func subjectsOf(s *study.Study, files map[string][]byte) []subject {
 }
 
 // outcomeOf disregards the spelling of an outcome's variables, and which of its levels is the event.
-func outcomeOf(variables ...string) subject {
+func outcomeOf(variables ...string) subject { return subject{"outcome", setOf(variables)} }
+
+// setOf returns the same text for the same variables in any order and spelling.
+func setOf(variables []string) string {
 	var names []string
 	for _, v := range variables {
 		names = append(names, table.VariableName(v))
 	}
 	slices.Sort(names)
-	return subject{"outcome", strings.Join(slices.Compact(names), " ")}
+	return strings.Join(slices.Compact(names), " ")
 }

@@ -45,6 +45,11 @@ func TestAnyLikenessToAStudyOfAnEarlierReleaseStopsAProposal(t *testing.T) {
 	}{
 		{stored["question"], "name = 'question'\nanalysis.Q = 'table1(sex)'", "name"},
 		{stored["question"], "name = 'new'\nanalysis.Q = 'glm(died~age+(sex), binomial)'", "question"},
+		{stored["question"], "name = 'new'\nanalysis.Q = 'glm(died~age+sex, family=binomial)'", "question"},
+		{stored["question"], "name = 'new'\nanalysis.Q = 'summary(glm(formula = died ~ sex + age, family = \"binomial\"))'", "question"},
+		{stored["question"], "name = 'new'\nanalysis.Q = 'table1(stage + age ~ sex)'", "question"},
+		{stored["question"], "name = 'new'\nanalysis.Q = 'glm(sex ~ age + died, binomial)'", ""},
+		{stored["question"], "name = 'new'\nanalysis.Q = 'glm(died ~ age + sex + stage, binomial)'", ""},
 		{stored["question"], "name = 'new'\nanalysis.Q = 'glm(died ~ age, binomial)'", ""},
 		{stored["question"], "name = 'new'\nanalysis.Q = 'nnet(died ~ age + sex)'", ""},
 		{stored["exact"], "name = 'new'\nanalysis.Q = \"nnet(died == 'no' ~ age, hidden = 2)\"", "outcome"},
@@ -69,6 +74,17 @@ func TestAnyLikenessToAStudyOfAnEarlierReleaseStopsAProposal(t *testing.T) {
 		case stop == nil || stop.shared != c.shared || !strings.Contains(err.Error(), c.earlier.Hash[:12]):
 			t.Errorf("after %s, which is %s, this gives %v, want the same %q:\n%s", c.earlier.Name, c.earlier.State, err, c.shared, c.text)
 		}
+	}
+}
+
+func TestARetiredMethodIsRefusedBeforeAgainIsAskedFor(t *testing.T) {
+	earlier := studiesOf0170(t)["exact"]
+	files := maps.Clone(earlier.Study.Proposal.Files)
+	files[proposal.StudyFile] = []byte("name = 'new'\ndictionary = 'dictionary.toml'\nanalysis.Q = 'nnet(died ~ age, optimiser = \"lbfgs\")'")
+
+	err := New("", earlier).CheckUpgrade(files)
+	if err == nil || !strings.Contains(err.Error(), `write optimiser = "carried-lbfgs"`) || strings.Contains(err.Error(), "--again") {
+		t.Errorf("got %v, want only the replacement", err)
 	}
 }
 
