@@ -30,10 +30,19 @@ func (x *peers) isIncompatible(party protocol.Party, kind study.Kind) bool {
 	return !peer.at.IsZero() && peer.Computes[kind] != x.computes[kind]
 }
 
-// outdated returns the members that have not decided on a study, and whose last known release is too old to take part. They may be offline.
+// outdated returns the members that have not decided on a study, or have approved one that has yet to begin, and whose last known release
+// is too old to take part. They may be offline.
 func (x *peers) outdated(p *proposal.Study) (set protocol.Set) {
+	var approvers protocol.Set
+	switch p.State() {
+	case proposal.Asked:
+		approvers = p.Approved()
+	case proposal.Waiting:
+		approvers = p.Approved().Minus(x.incompatible(p)) // describeUpgrades names those, as the reason for the wait
+	}
+
 	for _, party := range x.hospital.Others() {
-		if version := x.hospital.LastVersionOf(party); version != "" && p.Said(party) == nil &&
+		if version := x.hospital.LastVersionOf(party); version != "" && (p.Said(party) == nil || approvers.Has(party)) &&
 			node.CompareVersions(version, study.ComputedSince) < 0 {
 			set.Add(party)
 		}

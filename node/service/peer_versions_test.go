@@ -108,6 +108,25 @@ func TestTheReleaseOfAnOfflineMemberOutlastsARestart(t *testing.T) {
 	})
 }
 
+func TestAStudyThatAwaitsApprovalsAlsoNamesItsOlderProposer(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		name := f.propose(0, small)
+		f.wait(1, name, proposal.Asked)
+		for _, i := range []int{0, 2} {
+			f.end(i)
+			f.announce(1, i, "0.17.0")
+		}
+
+		now := f.wait(1, name, proposal.Asked).Now
+		if !strings.Contains(now, "H1 runs version 0.17.0") || !strings.Contains(now, "H3 runs version 0.17.0") {
+			t.Errorf("got %q, want both older members", now)
+		}
+	})
+}
+
 func TestARunningStudyNamesAnOlderMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 4)
