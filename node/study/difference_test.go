@@ -1,6 +1,7 @@
 package study
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -19,6 +20,16 @@ func TestDifferencesAreNamed(t *testing.T) {
 	} {
 		if got := s.Differences([]byte(theirs)); !strings.Contains(got, want) || len(got) > 500 {
 			t.Errorf("%q: %s", theirs[:20], got)
+		}
+	}
+}
+
+func TestAStudyWithoutAComputationIsJoinedAsWritten(t *testing.T) {
+	s, err := Parse(fmt.Appendf(nil, "computation = %d\ntask = 'heart'\n", Task.Computation()), nil)
+	require.NoError(t, err)
+	for theirs, want := range map[string]bool{"task = 'heart'": true, string(s.Text()) + "rounds = 3": false} {
+		if got := s.Differences([]byte(theirs)); strings.Contains(got, "--as-written") != want {
+			t.Errorf("%q: %s", theirs, got)
 		}
 	}
 }
