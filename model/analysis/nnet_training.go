@@ -168,8 +168,8 @@ func (t Together) EvaluateKept(known Known, rows *table.Table) map[int][]curve.P
 	all := map[int][]curve.Point{}
 	for i, own := range t.parts(known) {
 		if q := t[i].given(own); q.network() != nil {
-			for _, p := range q.network().EvaluateKept(own, q.usable(q.contributed(rows))) {
-				all[i] = append(all[i], p)
+			if points := q.network().EvaluateKept(own, q.usable(q.contributed(rows))); len(points) > 0 {
+				all[i] = points
 			}
 		}
 	}
