@@ -14,7 +14,7 @@ import (
 	"consilium/protocol"
 )
 
-// The log has another description than today's round, which alone would let the round begin anew.
+// A log with another description normally restarts its round. One with a pledge must not, since that could reveal a second sum.
 func TestARoundWithAPledgeIsNeitherFinishedNorBegunAnew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 4, plan{Rounds: 2})

@@ -1,4 +1,4 @@
-// Saved opens what users of the library have stored.
+// Command saved opens what users of the library have stored.
 //
 //	saved FILE             prints the values in shares or ciphertexts that were saved as JSON
 //	saved FOLDER RELEASE   resumes that release's series of package secagg
