@@ -99,7 +99,7 @@ func readsEnvironment(command studyCommand, name string) bool {
 	case proposeCommand:
 		return name == "ask"
 	}
-	return !slices.Contains([]string{"name", "purpose", "outcome", "without", "file", "reads"}, name)
+	return !slices.Contains([]string{"name", "purpose", "outcome", "without", "file", "reads", "exact"}, name)
 }
 
 // given reports whether any of the flags was set.

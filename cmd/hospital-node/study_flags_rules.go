@@ -219,7 +219,7 @@ func (d *design) checkFile() error {
 
 // firstKeyFlag returns a given flag that only describes a study, or "". A testnet's scheme also decides on its Paillier key.
 func (d *design) firstKeyFlag() string {
-	others := []string{"study"}
+	others := []string{"study", "exact"}
 	if d.command == upCommand {
 		others = append(others, "hospitals", "split", "seed", "tolerate-dropouts", "scheme", "hybrid", "model")
 	}

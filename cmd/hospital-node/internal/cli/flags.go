@@ -82,6 +82,12 @@ func EncodingFlag(cmd *cobra.Command, encoding *string) {
 	cmd.Flags().StringVar(encoding, "encoding", "", EncodingUsage)
 }
 
+// ExactFlag defines --exact for a command that agrees to a study. It is a person's consent, so no variable sets it.
+func ExactFlag(cmd *cobra.Command, exact *bool) {
+	cmd.Flags().BoolVar(exact, "exact", false, "consent to a training without noise, from whose sums any member may reconstruct a patient")
+	_ = cmd.Flags().SetAnnotation("exact", TypedOnlyAnnotation, []string{}) // it exists
+}
+
 // CheckHome refuses a command without the home that it needs.
 func CheckHome(cmd *cobra.Command) error {
 	if flag := cmd.Flags().Lookup("home"); flag != nil && flag.Value.String() == "" {

@@ -49,6 +49,7 @@ type runFlags struct {
 	control  int
 
 	asWritten bool
+	exact     bool
 }
 
 // NewRun returns the command `run`.
@@ -82,6 +83,7 @@ func NewRun(a *cli.App) *cobra.Command {
 	flags.BoolVar(&f.sitOut, "sit-out", false, "skip a round whose log is damaged, instead of stopping")
 	flags.StringArrayVar(&f.approve, "approve", nil,
 		"consent to the study's revealing the named hospital's own totals; repeatable")
+	cli.ExactFlag(cmd, &f.exact)
 	flags.IntVar(&f.control, "control", 0, "inherited socket of the testnet that starts this node and injects its faults")
 	_ = flags.MarkHidden("control")
 	return cmd

@@ -32,6 +32,7 @@ type Flags struct {
 	folder  string
 	merged  []string
 	Reveals []string
+	Exact   bool
 	Again   bool
 	Draft   bool
 	timeout time.Duration
@@ -96,6 +97,7 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 		case "approve":
 			f.DefineReveals(c)
 			f.DefineFolder(c)
+			cli.ExactFlag(c, &f.Exact)
 			c.Flags().StringArrayVar(&f.merged, "merged", nil,
 				"consent to a model that merges stages of the named input, although this hospital's table contradicts that; repeatable")
 			_ = c.Flags().SetAnnotation("merged", cli.TypedOnlyAnnotation, []string{}) // it exists
