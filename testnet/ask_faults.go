@@ -55,7 +55,7 @@ func (q *questions) lastPossibleRound() uint64 {
 // placeFault keeps the loss of a hospital out of the final test of a training that ends early, since that test could wait for it for
 // ever. Nobody can foresee these rounds, so the fault gets the round of training that its number has in a training of full length.
 func (q *questions) placeFault(f protocoltest.Fault) protocoltest.Fault {
-	f = q.spareCount(f)
+	f = q.sparePreparation(f)
 	if q.unused == 0 || f.Training || !f.ForGood() || !isAbsence(&f) || f.Round > q.lastRound() {
 		return f
 	}
@@ -67,21 +67,17 @@ func (q *questions) placeFault(f protocoltest.Fault) protocoltest.Fault {
 	return f
 }
 
-// countWaitsForAll reports whether the only question is a private network whose first sum needs every hospital.
-func (q *questions) countWaitsForAll() bool {
-	if q.private == nil {
-		return false
+// sparePreparation postpones damaged messages until the first gradient of a network with adaptive = TRUE. The sums before it would wait
+// for their sender, so no round would pass to end the fault.
+func (q *questions) sparePreparation(f protocoltest.Fault) protocoltest.Fault {
+	training := q.trainingSteps()
+	if f.Kind != protocoltest.Corrupt || f.Training || f.Lasts > 0 || !q.Questions.IsAdaptive() || training == nil || f.Round >= training[0] {
+		return f
 	}
-	_, awaited, _ := q.private.PrivateStep(analysis.Known{}) // the first state is valid
-	return awaited > 0
-}
 
-// spareCount postpones damaged messages until after such a sum. It would wait for their sender, so no round would pass to end the fault.
-func (q *questions) spareCount(f protocoltest.Fault) protocoltest.Fault {
-	if f.Kind == protocoltest.Corrupt && f.Round == 0 && f.Lasts == 0 && q.countWaitsForAll() {
-		q.Notes = append(q.Notes, fmt.Sprintf("The fault %s begins in round 1 instead, because the count of patients waits for every hospital.", f))
-		f.Round = 1
-	}
+	q.Notes = append(q.Notes, fmt.Sprintf("The fault %s begins in training round 1 instead, because earlier sums wait for every hospital.", f))
+	f.Round = 1
+	f.Training = true
 	return f
 }
 
@@ -122,17 +118,18 @@ func (q *questions) checkLoss(f protocoltest.Fault, training []uint64) error {
 	remain := q.remainingAfter(f)
 	needed := q.neededFrom(round)
 	trains := q.steps[round].Trains > 0
-	goesOn := trains || round > 0 && q.countWaitsForAll() // no later sum of that network waits
-	if goesOn && remain >= needed {
+	isAdaptive := q.Questions.IsAdaptive() // then no sum waits once the training has begun
+	if (trains || isAdaptive) && remain >= needed {
 		return nil
 	}
 
 	name := q.hospitals[f.Party-1].Name
 	respelled := rig.TrainingProgress{IsNetwork: true}.Respell(f)
 	switch {
-	case q.countWaitsForAll() && round == 0:
-		return fmt.Errorf("fault %s: the count of patients waits for every hospital, but %s would not come back: name a later round", f, name)
-	case q.countWaitsForAll(), trains && round > training[0] && (needed < q.t.Parties || q.onlyTrains()):
+	case isAdaptive && q.steps[round].Smallest > 0:
+		return fmt.Errorf("fault %s: the sums that prepare the training wait for every hospital, but %s would not come back: write %s",
+			f, name, respelled)
+	case isAdaptive, trains && round > training[0] && (needed < q.t.Parties || q.onlyTrains()):
 		return fmt.Errorf("fault %s: without %s the training loses its quorum for good, since it needs %d of the %d hospitals and %d "+
 			"would remain: say for how many rounds it is away, as in %[1]s+1", f, name, needed, q.t.Parties, remain)
 	case len(training) < 2 || round > training[0]:

@@ -297,7 +297,9 @@ func (n *network) completeRound(number uint64, r *roundRecord, report *rounds.Ro
 	case traits.asks && report.Trains > 0:
 		shownStep = model.StepTrain
 		loss = traits.testLoss
-		n.trainingSums++
+		if !r.aborted() {
+			n.trainingSums++
+		}
 	case traits.isOneNetwork && n.trainingSums == 0:
 		shownStep = stepPrepare
 	case traits.isOneNetwork, traits.asks && report.Step == model.StepTrain:

@@ -70,7 +70,7 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 		return w
 	}
 
-	for _, flags := range []string{"--drop 2@3", "--drop 2@0+2", "--fault corrupt:2@0", "--outcome age"} {
+	for _, flags := range []string{"--drop 2@train3", "--drop 2@0+2", "--fault corrupt:2@0", "--outcome age"} {
 		own, dpsgd := sweep(flags), sweep(flags+" --rounds 4")
 		for _, file := range []string{"runs.csv", "rounds.csv", "hospitals.csv"} {
 			if got, want := strings.Fields(own.read(file))[0], strings.Fields(dpsgd.read(file))[0]; got != want {

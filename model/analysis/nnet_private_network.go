@@ -24,6 +24,9 @@ var errPrivateNetworkAlone = errors.New("with [privacy] a network takes the whol
 // TrainsPrivately reports whether the only question is a network that was read with [Context.Private].
 func (t Together) TrainsPrivately() bool { return len(t) == 1 && t[0].trainsPrivately() }
 
+// IsAdaptive reports whether that network has adaptive = TRUE.
+func (t Together) IsAdaptive() bool { return t.TrainsPrivately() && t[0].network().Adaptive != nil }
+
 func (q *Question) trainsPrivately() bool { return q.network() != nil && q.network().IsPrivate }
 
 // WithSampling calibrates the noise of a private network for a federation of so many hospitals. The settings give ε, δ and the number
@@ -39,6 +42,9 @@ func (t Together) WithSampling(s privacy.Settings, hospitals int) (*PrivateNetwo
 	}
 	return &PrivateNetwork{t, training}, nil
 }
+
+// SetSmallest tells the network for which smallest set it was calibrated. Sums that await every hospital then have less noise.
+func (n *PrivateNetwork) SetSmallest(hospitals int) { n.training.Spare = max(0, n.training.Hospitals-hospitals) }
 
 // Questions returns the one question.
 func (n *PrivateNetwork) Questions() Together { return n.questions }
@@ -79,10 +85,18 @@ func (n *PrivateNetwork) AddWithSurplus(known Known, rows *table.Table, seed [32
 }
 
 // PrivateStep returns the number, from 1, of the coming sum among those that the training is charged for, and the number of hospitals
-// in the sum before it, or 0 if that is unknown. The first sum has none before it: there lastSet is the number of hospitals that it must
-// await, which is all of them from revision = 2 on, and otherwise 0.
+// in the sum before it, or 0 if that is unknown.
 func (n *PrivateNetwork) PrivateStep(known Known) (number, lastSet int, err error) {
 	return n.training.Position(n.state(known))
+}
+
+// Awaited returns the number of hospitals that the coming sum must cover whatever the study's smallest set, or 0. The guarantee rests on
+// the caller enforcing it.
+func (n *PrivateNetwork) Awaited(known Known) int {
+	if n.training.AwaitsAll(n.state(known)) {
+		return n.training.Hospitals
+	}
+	return 0
 }
 
 // Take returns what is known after a noisy sum.

@@ -27,7 +27,7 @@ var (
 // Start returns a state in which nothing is known.
 func (w PrivateNetwork) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
 
-// Next returns the sum that the training needs. Any hospital may be missing from it, except from the count of revision 2 or 3.
+// Next returns the sum that the training needs. With adaptive = TRUE, those before the first gradient wait for every hospital.
 func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {
@@ -40,12 +40,10 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 		step.Name = model.StepTrain
 	}
 
-	number, hospitals, err := w.Network.PrivateStep(known)
+	number, lastSet, err := w.Network.PrivateStep(known)
 	step.terms.Charged = number
-	if number == 1 {
-		step.Smallest = hospitals
-	} else {
-		step.terms.LastSet = hospitals
+	if step.Smallest = w.Network.Awaited(known); step.Smallest == 0 {
+		step.terms.LastSet = lastSet
 	}
 	return step, step.Length > 0, err
 }

@@ -9,6 +9,7 @@ import (
 
 func TestWhichStudiesStartInTurns(t *testing.T) {
 	const question = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'lm(age ~ weight)'\n"
+	const network = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'nnet(age ~ weight"
 	readDictionary := func(string) ([]byte, error) {
 		return []byte("[variable]\nage = { label = 'age', range = [18, 110] }\nweight = { label = 'weight', range = [30, 200] }\n"), nil
 	}
@@ -25,6 +26,8 @@ func TestWhichStudiesStartInTurns(t *testing.T) {
 		"a chosen stall": {text: question + "[deadlines]\nstall = 1000\n"},
 		"f = 1":          {text: question, liars: 1},
 		"with privacy":   {text: question, private: true},
+		"DP-SGD":         {text: network + ")'\n[privacy]\nepsilon = 3\n"},
+		"adaptive":       {text: network + ", adaptive = TRUE, revision = 3)'\n[privacy]\nepsilon = 3\n", want: true},
 	} {
 		s, err := Parse([]byte("name = 'test'\n"+c.text), readDictionary)
 		require.NoError(t, err)

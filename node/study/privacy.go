@@ -59,7 +59,12 @@ func (s *Study) WithSampling(asked analysis.Together, t protocol.Thresholds) (*a
 	case settings == nil:
 		return nil, errors.New("a network with differential privacy needs a study with [privacy]")
 	}
-	return asked.WithSampling(*settings, t.Parties)
+
+	network, err := asked.WithSampling(*settings, t.Parties)
+	if err == nil {
+		network.SetSmallest(s.smallestSet(t))
+	}
+	return network, err
 }
 
 // Noisy returns the study's questions with noise in their sums. It returns nil if the study opens exact sums.

@@ -140,12 +140,14 @@ func (p *Private) adaptivePosition(state engine.State, lastSet int) (number, _ i
 		return 0, 0, err
 	}
 
-	// The first sums of all studies must have the same hospitals, so one that missed the count would be barred from all of them.
-	number = cmp.Or(p.sumNumber(state, f), p.Sums()+1)
-	if number == 1 && f.IsRevised {
-		return number, p.Hospitals, nil
-	}
-	return number, lastSet, nil
+	return cmp.Or(p.sumNumber(state, f), p.Sums()+1), lastSet, nil
+}
+
+// AwaitsAll reports whether the next sum needs every hospital. Those before the first gradient do: they fix the features and their
+// scales, which no later sum corrects.
+func (p *Private) AwaitsAll(state engine.State) bool {
+	number, _, err := p.Position(state)
+	return err == nil && p.Adaptive != nil && p.Adaptive.Prepares(number)
 }
 
 // adaptivePhase is phase for adaptive = TRUE.
@@ -224,7 +226,7 @@ func (p *Private) setAdaptiveScales() (err error) {
 
 // MinPatients returns the fewest patients with whom an adaptive training goes on after its count, if all hospitals attend.
 func (p *Private) MinPatients() float64 {
-	count, _ := p.shareScale(adaptive.Share(1), p.Adaptive.MaxLength(1), 1) // setAdaptiveScales has made this scale
+	count, _ := p.withSurplus(p.Spare).shareScale(adaptive.Share(1), p.Adaptive.MaxLength(1), 1) // setAdaptiveScales has made this scale
 	return p.Adaptive.RequiredPatients(count.Noise(p.Hospitals))
 }
 

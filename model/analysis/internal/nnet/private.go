@@ -19,6 +19,7 @@ type Private struct {
 	Network
 	Mechanism *privacy.SGD
 	Hospitals int // in the federation
+	Spare     int // how many of them the smallest set lacks, for which Mechanism is calibrated
 
 	setup, gradient privacy.Scale
 	metrics, risks  privacy.Metrics
@@ -168,7 +169,7 @@ func (p *Private) withSurplus(surplus int) *Private {
 }
 
 // Position returns the number, from 1, of the next sum among those that the training is charged for, and the number of hospitals in
-// the sum before it, or 0 if that is unknown. For the first sum it returns how many hospitals that sum must await, or 0.
+// the sum before it, or 0 if that is unknown.
 func (p *Private) Position(state engine.State) (number, lastSet int, err error) {
 	lastSet = max(0, min(int(state.Scalar(keyLastSet)), p.Hospitals))
 	if p.Adaptive != nil {
@@ -213,6 +214,10 @@ func (p *Private) Limit() int64 {
 
 // Add returns a hospital's words without their noise, for a round with a surplus. The seed draws the batch.
 func (p *Private) Add(state engine.State, usable *table.Table, seed [32]byte, surplus int) []int64 {
+	if p.AwaitsAll(state) { // such a sum has the noise of all
+		surplus = max(surplus, p.Spare)
+	}
+
 	train, test := p.Split(usable)
 	words := []int64{p.presenceWord(surplus)}
 	most := p.Limit() - privacy.Most

@@ -1,0 +1,63 @@
+package main
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/testnet"
+)
+
+// privateSets runs a private demo, and returns the number of hospitals in each sum before the first gradient, and in each later one.
+func privateSets(t *testing.T, flags string) (before, after []int, pauses testnet.QuorumPauses) {
+	t.Helper()
+	line := "demo ../../examples/dropouts/patients.csv --outcome readmitted --privacy 3 --json --quiet " + flags
+	var out, errs strings.Builder
+	if code := execute(t.Context(), strings.Fields(line), &out, &errs); code != exitOK {
+		t.Fatalf("%s: exit code %d: %s", line, code, errs.String())
+	}
+	var report struct {
+		Rounds []testnet.RoundResult
+		Pauses testnet.QuorumPauses
+	}
+	require.NoError(t, json.Unmarshal([]byte(out.String()), &report))
+
+	var sets []int
+	for _, round := range report.Rounds {
+		if round.Unopened == "" {
+			sets = append(sets, len(round.Included))
+		}
+	}
+	first := len(sets) - 23 // 22 gradients, and the check
+	return sets[:first], sets[first:], report.Pauses
+}
+
+func TestAPrivateDemoGoesOnWithoutAHospitalUnderEveryScheme(t *testing.T) {
+	long.SkipIfShort(t)
+
+	want := slices.Concat(slices.Repeat([]int{4}, 4), slices.Repeat([]int{3}, 11), slices.Repeat([]int{4}, 8))
+	for _, flags := range []string{
+		"--scheme paillier --drop 2@train5+11", "--scheme shamir --drop 2@train5:deal+11", "--scheme masked --drop 2@train5:mask+11",
+	} {
+		if _, sets, pauses := privateSets(t, flags); !slices.Equal(sets, want) || pauses != nil {
+			t.Errorf("%s: the sums have %v hospitals, want %v; the pauses are %v", flags, sets, want, pauses)
+		}
+	}
+}
+
+func TestTheSumsBeforeAPrivateGradientWaitForEveryHospital(t *testing.T) {
+	long.SkipIfShort(t)
+
+	sets, _, pauses := privateSets(t, "--scheme shamir --drop 1@1+5")
+	if len(sets) < 7 || slices.Min(sets) != 4 || len(pauses) != 1 {
+		t.Errorf("the sums before the training have %v hospitals, after the pauses %v", sets, pauses)
+	}
+
+	printed := typeCommand(t, exitInput, strings.Fields("demo ../../examples/dropouts/patients.csv --outcome readmitted --privacy 3 --drop 1@3")...)
+	if !strings.Contains(printed, "write 1@train3") {
+		t.Errorf("a hospital that never returns to those sums gets no remedy: %s", printed)
+	}
+}

@@ -1,0 +1,108 @@
+package daemon
+
+import (
+	"bytes"
+	"fmt"
+	"sync"
+	"testing"
+	"time"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/rounds"
+	"consilium/node/study/proposal"
+	"consilium/protocol"
+)
+
+const privateTraining = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'nnet(back ~ age, adaptive = TRUE, revision = 3)'\n" +
+	"[privacy]\nepsilon = 3\n"
+
+// enlargeTables gives the hospitals enough patients for that training.
+func (f *federation) enlargeTables() {
+	for i, m := range f.members {
+		require.NoError(f.t, m.addTable(i, 300))
+	}
+}
+
+func TestAPrivateTrainingIsPreparedAlthoughTwoHospitalsNeverMeet(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		prepared := 0
+		f.onStudy = func(m *member, _ string, cfg *rounds.Config) {
+			observe(cfg, func(r *rounds.RoundReport) {
+				if m == f.members[0] && r.Step == "ask" && len(r.Included) == 4 {
+					prepared++
+				}
+			})
+		}
+		f.enlargeTables()
+		f.agreeWithoutLast("turns", privateTraining)
+		f.members[2].stop()
+		time.Sleep(15 * time.Second)
+
+		f.finishInTurns("turns")
+		if prepared < 7 {
+			t.Errorf("only %d sums have covered all four hospitals", prepared)
+		}
+	})
+}
+
+// observe makes a node call visit with the report of each round that has a sum.
+func observe(cfg *rounds.Config, visit func(*rounds.RoundReport)) {
+	progress := cfg.Progress
+	cfg.Progress = func(p rounds.Progress) {
+		progress(p)
+		if p.Finished != nil && p.Finished.Unopened == "" {
+			visit(p.Finished)
+		}
+	}
+}
+
+// Fresh noise in a second contribution to one sum would be a second release, for which nobody has paid.
+func TestAHospitalThatReturnsToAnOpenPrivateSumSendsTheSameBytes(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		var mu sync.Mutex
+		sent := map[string][]byte{} // by round and slot
+		deals := 0
+		returning := f.members[2]
+		f.onStudy = func(m *member, _ string, cfg *rounds.Config) {
+			cfg.Hooks.Outgoing = func(data []byte) [][]byte {
+				mu.Lock()
+				defer mu.Unlock()
+				if message, err := protocol.DecodeMessage(data); m == returning && err == nil && message.From == 3 {
+					key := fmt.Sprint(message.Round, message.Slot)
+					if sent[key] != nil && !bytes.Equal(sent[key], data) {
+						t.Errorf("%s sends two different messages for %s", m.name, key)
+					}
+					sent[key] = bytes.Clone(data)
+					if message.Round == 0 && message.Slot == (protocol.Slot{Phase: protocol.Deal}) {
+						deals++
+					}
+				}
+				return [][]byte{data}
+			}
+		}
+
+		f.enlargeTables()
+		f.agreeWithoutLast("turns", privateTraining)
+		returning.stop()
+		time.Sleep(15 * time.Second)
+		f.members[3].start()
+		f.until(func() error { return f.members[0].isIn("turns", proposal.Running, "waiting for H3") })
+		swap(f.members[3], returning)
+		for range 3 {
+			returning.restart()
+			time.Sleep(15 * time.Second)
+		}
+		f.members[3].start()
+		f.each(f.members, (*member).hasResult, "turns")
+		f.checkSameResult(f.members, "turns")
+
+		if deals < 2 {
+			t.Errorf("%s has sent its first contribution %d times, so nothing was compared", returning.name, deals)
+		}
+	})
+}
