@@ -72,11 +72,12 @@ func stateLayout(t *testing.T, ask analysis.Together, tables []*table.Table) map
 
 func TestQuestionsGetTheSameDefaultsEverywhere(t *testing.T) {
 	for call, want := range map[string]string{
-		"lm(age ~ sex)":                                               "",
-		"nnet(sex ~ age)":                                             "",
-		"nnet(sex ~ age, hidden = 2)":                                 "fullest all carry=true",
-		"nnet(sex ~ age, hidden = 2, rate = 0.1)":                     "carry=true",
-		"nnet(sex ~ age, hidden = 2, rate = 0.5)":                     "",
+		"lm(age ~ sex)":               "",
+		"nnet(sex ~ age)":             "",
+		"nnet(sex ~ age, hidden = 2)": "fullest all carry=true",
+		"nnet(sex ~ age, hidden = 2, rate = 0.1, optimiser = sgd)":    "carry=true",
+		"nnet(sex ~ age, hidden = 2, rate = 0.5, optimiser = sgd)":    "",
+		"nnet(sex ~ age, hidden = 2, rate = 0.01)":                    "fullest all carry=true",
 		"nnet(sex ~ age, hidden = 2, local_steps = 2)":                "",
 		"nnet(sex ~ age, hidden = 2, optimizer = 'momentum')":         "",
 		"nnet(sex ~ age, hidden = 2, optimizer = 'adam', rate = 0.1)": "fullest all",

@@ -92,15 +92,13 @@ func TestASubtractedVariableKeepsItsGroupsWhileATermUsesIt(t *testing.T) {
 }
 
 func TestAdviceInANetworksNote(t *testing.T) {
-	const keep, adam = `lack age or crp are left out, and missing = "typical"`, `optimiser = "adam"`
+	const keep = `lack age or crp are left out, and missing = "typical"`
 	for _, c := range []struct {
 		call, advice string
 		given        bool
 	}{
 		{"age + crp", keep, true},
 		{"age * crp", keep, false},
-		{"age", adam, true},
-		{"age, rate = 0.1", adam, false},
 	} {
 		a := askClinic(t, "nnet(died ~ "+c.call+", rounds = 2)", clinicTables(0.1))
 		if a.Refused != "" || strings.Contains(a.Note, c.advice) != c.given {

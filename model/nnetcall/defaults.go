@@ -5,15 +5,28 @@ import "slices"
 // SplitRows asks that the repetitions of a row are drawn for the test set separately.
 var SplitRows = Option{"split", `"rows"`}
 
+var adam = Option{"optimiser", `"adam"`}
+
+// decidesOptimiser reports whether the call names its optimiser, or has local steps, which only plain gradient descent can take.
+func (c Call) decidesOptimiser() bool { return c.Has("optimiser", "local_steps", "epochs") }
+
 // Defaults returns the options that a question of a new study gets, if it is a network that allows and lacks them. They are written into
 // its text, because a stored call that lacks them keeps its meaning.
 func Defaults(question string, isPrivate, isOnShares bool) []Option {
 	c, isNetwork := Read(question)
-	if !isNetwork || isPrivate {
+	if !isNetwork {
 		return nil
 	}
 
-	options := []Option{SplitRows}
+	var options []Option
+	if c.Has("rate") && !isOnShares && !c.decidesOptimiser() { // a stored call with only a rate means plain gradient descent
+		options = append(options, adam)
+	}
+	if isPrivate {
+		return options
+	}
+
+	options = append(options, SplitRows)
 	if !isOnShares && c.Option("optimiser") != "carried-lbfgs" { // which implies both
 		options = append(options, Option{"redraw", "TRUE"}, Option{"fullest", "TRUE"})
 	}

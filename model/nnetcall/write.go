@@ -55,11 +55,11 @@ func (c Call) end() int {
 	}
 }
 
-// KeepAdam names the default optimiser in a call that has been given a rate, which alone would select plain gradient descent. It returns
-// the question unchanged if other options decide on the optimiser.
+// KeepAdam gives a call whose rate comes from a flag the optimiser that [Defaults] would give it. A generated name hashes the call
+// before it has its defaults, and must stay the same for a repeated command to find its study.
 func KeepAdam(question string) string {
-	if c, _ := Read(question); c.Has("optimiser", "local_steps", "epochs") {
+	if c, _ := Read(question); c.decidesOptimiser() {
 		return question
 	}
-	return With(question, Option{"optimiser", `"adam"`})
+	return With(question, adam)
 }

@@ -100,7 +100,7 @@ func TestOnlyAWrittenCarryAppliesToSomeOfTheNetworks(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		const warning = "some networks of this study reuse"
-		mixed := networkOf("rounds = 8, best = 'last', rate = 0.1") + "Fast = \"nnet(sex ~ age, hidden = c(2), rate = 0.10001)\"\n"
+		mixed := networkOf("rounds = 8, best = 'last', rate = 0.01") + "Fast = \"nnet(sex ~ age, hidden = c(2), rate = 0.010001)\"\n"
 		f := newFederation(t, 4).furnished(t)
 		says := func(shown *Shown) bool {
 			return strings.Contains(strings.Join(strings.Fields(shown.Text), " "), warning)
