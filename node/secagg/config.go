@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"log/slog"
 	"path/filepath"
 	"time"
 
@@ -17,8 +18,8 @@ import (
 
 // Config describes a series of sums. All members must use the same, except for Node.
 type Config struct {
-	// Scheme is "shamir", "masked" or "paillier". The default is "shamir". Choose another one if the roster tolerates Byzantine
-	// members, because one member can then read a vector after lost messages. Join warns of that.
+	// Scheme is "shamir", "masked" or "paillier". The default is "shamir", or "masked" if the roster tolerates Byzantine members, of
+	// whom one could read a vector under shamir after lost messages. A series that the home has stored keeps its scheme.
 	Scheme string
 	// Hybrid makes paillier fast for long vectors: a member encrypts its vector under a fresh ring-LWE key, and only that key under
 	// Paillier. Secrecy then rests on both assumptions. Vectors shorter than [protocol.MinHybridLength] stay plain.
@@ -69,6 +70,22 @@ func (c Config) withDefaults() (Config, error) {
 		return c, fmt.Errorf("the Timeout is %v: choose from 1s to 24h", c.Timeout)
 	}
 	return c, nil
+}
+
+// defaultScheme returns the scheme of a series whose Config names none.
+func (c Config) defaultScheme(h *node.Hospital, name string) string {
+	c.Scheme = protocol.SchemeShamir
+	if h.Roster.Thresholds().Liars == 0 {
+		return c.Scheme
+	}
+
+	// Join opens the binding again, and reports its error.
+	if b, err := openBinding(h.Home, c.description(name)); err != nil || !b.isSaved {
+		return protocol.SchemeMasked
+	}
+	cmp.Or(c.Node.Logger, slog.Default()).Warn("this series began under shamir, where one member can read a vector after lost " +
+		"messages: take a new name at all members, which gets the scheme masked")
+	return c.Scheme
 }
 
 // description returns the driver's description of the series with that name.

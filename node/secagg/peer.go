@@ -1,11 +1,9 @@
 package secagg
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -55,10 +53,8 @@ func Join(home, name string, cfg Config) (*Peer, error) {
 		return nil, fmt.Errorf("join %s: %w", name, err)
 	}
 
-	// The default cannot change, because a stored series must resume under the same scheme.
-	if isDefaultScheme && h.Roster.Thresholds().Liars > 0 {
-		cmp.Or(cfg.Node.Logger, slog.Default()).Warn("this roster tolerates Byzantine members, so under the default scheme, shamir, one " +
-			`member can read a vector after lost messages: set Config.Scheme to "masked" at all members`)
+	if isDefaultScheme {
+		cfg.Scheme = cfg.defaultScheme(h, name)
 	}
 
 	p := &Peer{

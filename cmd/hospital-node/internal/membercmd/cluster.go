@@ -10,6 +10,7 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/node"
+	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -80,7 +81,7 @@ func newClusterNew(a *cli.App) *cobra.Command {
 				if len(args) == 0 && f.previous != "" {
 					return nil, cli.BadInput(errors.New("name the members' cards, or --tolerate-dropouts to change only the thresholds"))
 				}
-				f.dropouts = max(0, protocol.MostDropouts(len(args), f.liars))
+				f.dropouts = invitation.DefaultDropouts(len(args), f.liars)
 			}
 			return makeRoster(a, f)
 		}),
@@ -90,7 +91,7 @@ func newClusterNew(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.previous, "previous", "", "the current signed roster, to draft its successor")
 	flags.StringVar(&f.out, "out", "roster.toml", "file to write")
 	flags.IntVar(&f.liars, "tolerate-liars", 0, "how many hospitals may deviate from the protocol in any way (Byzantine)")
-	flags.IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as possible)")
+	flags.IntVar(&f.dropouts, "tolerate-dropouts", 0, "how many further hospitals may be offline (default: as many as the safe quorum allows)")
 	return cmd
 }
 
