@@ -27,7 +27,8 @@ var ErrNotEmpty = errors.New("is not empty")
 // Restore puts a home back into a folder that is empty or missing, and returns when it is durable. A restore that was interrupted
 // leaves no home. It can be repeated in the same folder, unless it had begun to move files into place.
 //
-// The home loses its invitations and removals that nobody has signed, since they may have been taken back after the backup.
+// The home loses its invitations and removals that nobody has signed, since they may have been taken back after the backup. For the
+// same reason, nobody has access to its page or over ssh: see [SuspendedPeople].
 func Restore(from io.Reader, home string, identities ...age.Identity) (about About, files int, err error) {
 	if err := prepare(home); err != nil {
 		return about, 0, err
@@ -60,6 +61,9 @@ func Restore(from io.Reader, home string, identities ...age.Identity) (about Abo
 		return about, 0, err
 	}
 	if err := invitation.DropUnsigned(half); err != nil {
+		return about, 0, err
+	}
+	if err := suspendAccess(half); err != nil {
 		return about, 0, err
 	}
 	return about, files, moveIntoHome(half, home)

@@ -34,8 +34,8 @@ func move(t *testing.T, name string) {
 
 func TestSaveFollowsLinks(t *testing.T) {
 	home, kept := newHome(t)
-	kept[authorizedKeys] = "restrict ssh-ed25519 AAAA\n"
-	write(t, home, authorizedKeys, kept[authorizedKeys])
+	kept[SuspendedKeys], kept[AuthorizedKeys] = "restrict ssh-ed25519 AAAA\n", ""
+	write(t, home, AuthorizedKeys, kept[SuspendedKeys])
 	write(t, home, ".ssh/id_ed25519", "not the node's")
 	write(t, home, "studies/cd/program/a", "")
 	require.NoError(t, os.Symlink("nowhere", filepath.Join(home, "studies/cd/program/link")))

@@ -15,9 +15,6 @@ import (
 	"consilium/node/store/studyfiles"
 )
 
-// authorizedKeys lists the people who may ask over ssh. It is the only hidden file that a backup includes.
-const authorizedKeys = ".ssh/authorized_keys"
-
 // homeFile is a file of a home.
 type homeFile struct {
 	name   string // relative to the home, with slashes
@@ -99,7 +96,7 @@ func (w *walker) entry(dir homeFile, entry fs.DirEntry, parents []fs.FileInfo) e
 // that a study is in. These secrets are erased when the round ends, and no copy may outlive them.
 func isTransient(inside string) bool {
 	switch inside {
-	case path.Dir(authorizedKeys), authorizedKeys:
+	case path.Dir(AuthorizedKeys), AuthorizedKeys:
 		return false
 	case "lock", "joining.lock", "status.json", "doctor.tmp", "lost+found", aboutFile, invitation.WishesFile:
 		return true

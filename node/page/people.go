@@ -64,9 +64,28 @@ type session struct {
 	Until  time.Time `json:"until"`
 }
 
-func openPeople(home string) (*people, error) {
+func openPeople(home string) (*people, error) { return readPeople(filepath.Join(home, peopleFile)) }
+
+// ReadAccess returns whom a copy of page.json admits or invites, and for each whether that is only to read.
+func ReadAccess(file string) (isReadOnly map[string]bool, err error) {
+	p, err := readPeople(file)
+	if err != nil {
+		return nil, err
+	}
+
+	isReadOnly = map[string]bool{}
+	for _, l := range p.Links {
+		isReadOnly[l.Person] = l.ReadOnly
+	}
+	for name, known := range p.People {
+		isReadOnly[name] = known.ReadOnly
+	}
+	return isReadOnly, nil
+}
+
+func readPeople(file string) (*people, error) {
 	p := &people{
-		file:     filepath.Join(home, peopleFile),
+		file:     file,
 		Links:    map[string]link{},
 		People:   map[string]person{},
 		Sessions: map[string]session{},

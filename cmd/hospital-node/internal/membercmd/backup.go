@@ -41,7 +41,8 @@ type backupReport struct {
 
 	// These are of a restore.
 	invitation.WishesReport
-	Approved []string `json:"approved,omitempty"` // the hashes of the open studies that the home has approved
+	Approved  []string     `json:"approved,omitempty"` // the hashes of the open studies that the home has approved
+	Suspended []suspension `json:"suspended,omitempty"`
 }
 
 func newBackup(a *cli.App) *cobra.Command {
@@ -144,7 +145,8 @@ func newRestore(a *cli.App) *cobra.Command {
 		Long: "Restores into an empty or missing directory. After `run`, the node fetches newer results from the\n" +
 			"other hospitals. Never run the old home beside it, because two nodes with one key sign contradictory\n" +
 			"messages. Invitations and removals that nobody has signed are dropped, and listed with the commands\n" +
-			"that repeat them. Open studies that the home has approved are listed with the commands that withdraw.",
+			"that repeat them. Open studies that the home has approved are listed with the commands that withdraw.\n" +
+			"Nobody has access to the page or over ssh, until you admit them again by the commands that are listed.",
 		Example:     "  hospital-node restore /mnt/backup/dresden.age --home dresden --identity key.txt",
 		Args:        cli.OneArg("the backup"),
 		Annotations: map[string]string{cli.KeepsRoot: "yes"},
@@ -204,7 +206,7 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 	}
 	a.Printf("Before you start the node, repeat any later imports (`data add`), changes of rules (policy.toml) and deletions\n" +
 		"(`data remove`). Once it runs, repeat any later `study delete`.\n")
-	printRevivedAccess(a, f.home)
+	r.Suspended = printSuspended(a, f.home)
 	if r.WishesReport, err = invitation.ReadWishesReport(f.home); err != nil {
 		return nil, err
 	}
@@ -220,17 +222,6 @@ func runRestore(a *cli.App, f *backupFlags) (*backupReport, error) {
 			settings.Data)
 	}
 	return r, nil
-}
-
-// printRevivedAccess warns that a backup admits people whose access may have been revoked since.
-func printRevivedAccess(a *cli.App, dir string) {
-	if cli.Exists(filepath.Join(dir, "page.json")) {
-		a.Printf("Whoever had access to the approval page at the time of the backup has it again. As soon as the node runs, repeat\n" +
-			"any later revocation (`page --for NAME --remove`).\n")
-	}
-	if keys := filepath.Join(dir, ".ssh", "authorized_keys"); cli.Exists(keys) {
-		a.Printf("Delete from %s any key that you have removed since the backup.\n", keys)
-	}
 }
 
 // printApprovals lists the studies that the node will take part in without asking, and returns their hashes.
