@@ -22,7 +22,7 @@ var ErrSumOfTwo = errors.New("this reveals sums over all hospitals, and from a s
 func (t Together) CheckBetweenTwo() error {
 	for _, q := range t {
 		if !q.Only() {
-			return fmt.Errorf("%s: %w", cmp.Or(q.Title, q.Text), ErrSumOfTwo)
+			return fmt.Errorf("%s: %w", q.name(), ErrSumOfTwo)
 		}
 	}
 	return nil
@@ -57,15 +57,23 @@ func (t Together) TooSmall(rows *table.Table) []string {
 	all := make([]string, len(t))
 	for i, q := range t {
 		for at, s := range q.Sparse(rows) {
-			// An empty group is acceptable unless it is derived, which Needed == 0 marks.
-			if (s.Patients > 0 || s.Needed == 0) && s.Patients < FewestPatients {
+			if s.isSmall() {
 				all[i] = fmt.Sprintf("%s tells %d of this hospital's patients apart (%s), and between two hospitals it must be %d%s: "+
 					"join levels in the dictionary, or leave the variable out",
-					cmp.Or(q.Title, q.Text), s.Patients, q.named(at), FewestPatients, q.orNone(at))
+					q.name(), s.Patients, q.named(at), FewestPatients, q.orNone(at))
 				break
 			}
 		}
 	}
 
+	differences := t.differences()
+	for at, s := range t.SparseDifferences(rows) {
+		i, j := differences[at].samples[0].question, differences[at].samples[1].question
+		if s.isSmall() {
+			why := fmt.Sprintf("%s and %s differ by %d of this hospital's patients, and between two hospitals it must be at least %d: "+
+				"give both the same patients, as with complete = true (--complete)", t[i].name(), t[j].name(), s.Patients, FewestPatients)
+			all[i], all[j] = cmp.Or(all[i], why), cmp.Or(all[j], why)
+		}
+	}
 	return all
 }

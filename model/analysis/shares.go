@@ -103,10 +103,18 @@ func (q *Question) Sparse(rows *table.Table) []Sparse {
 	usable := q.usable(q.contributed(rows))
 	var list []Sparse
 	for _, g := range q.spec.Groups {
-		n := g.Count(usable)
-		list = append(list, Sparse{int64(num.Indicator(n > 0)), int64(n), int64(num.Indicator(n > 0 || !g.IsDerived()))})
+		list = append(list, sparseOf(g.Count(usable), g.IsDerived()))
 	}
 	return list
+}
+
+func sparseOf(patients int, isDerived bool) Sparse {
+	return Sparse{int64(num.Indicator(patients > 0)), int64(patients), int64(num.Indicator(patients > 0 || !isDerived))}
+}
+
+// isSmall reports whether the group is too small to be one hospital's. An empty group is acceptable unless it is derived.
+func (s Sparse) isSmall() bool {
+	return (s.Patients > 0 || s.Needed == 0) && s.Patients < FewestPatients
 }
 
 // Checked returns the state after that check.

@@ -247,7 +247,7 @@ func TestTwoWithoutTheReferenceLevel(t *testing.T) {
 	withDealer(t)
 	d, four := tables(t, "ward")
 	for i, rows := range four {
-		four[i] = rows.Select(func(row int) bool { return rows.Columns["smoker"][row] > 0 })
+		four[i] = rows.Select(func(row int) bool { return rows.Columns["smoker"][row] > 0 && rows.Columns["bmi"][row] > 0 })
 	}
 
 	texts := []string{"lm(bmi ~ age + smoker)", "glm(sex ~ smoker + age, binomial)"}
