@@ -25,7 +25,7 @@ var remoteCommands = map[string][]string{
 	"study list":      nil,
 	"study variables": nil,
 	"study results":   nil,
-	"study propose":   {"again"},
+	"study propose":   {"again", "exact"},
 	"study watch":     {"timeout"},
 	"predict":         {"study", "title", "time", "clip"},
 }

@@ -29,9 +29,6 @@ type sweepFlags struct {
 	dropouts []int    // likewise, of --tolerate-dropouts
 
 	asFounded bool // see testnet.SweepOptions
-
-	obstacle string // why the sweep cannot simulate the private regression of --outcome, or ""
-	inStudy  string // a sentence on what the study itself would then do
 }
 
 // The defaults of --step and --outage are those of a hospital. Short outages would hide what absence does to a model.

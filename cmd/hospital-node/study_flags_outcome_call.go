@@ -16,19 +16,8 @@ func (d *design) request() outcome.Request {
 		IsOnShares:     d.keys.Reveal != "",
 		IsClosed:       d.keys.Reveal == study.RevealAnswer,
 		HasBarred:      len(d.barred) > 0,
-		Obstacle:       d.sweep.obstacle,
-		Tuning:         d.tuningFlags(),
 		Options:        d.networkOptions(),
 	}
-}
-
-func (d *design) tuningFlags() (flags []string) {
-	for _, name := range []string{"rounds", "rate", "decay", "test-fraction"} {
-		if d.given(name) {
-			flags = append(flags, "--"+name)
-		}
-	}
-	return flags
 }
 
 // outcomeCall returns the nnet for which --outcome stands. Until [design.resolveOutcome] has seen a dictionary, its dot is bare.
@@ -41,11 +30,5 @@ func (d *design) outcomeCall() outcome.Call {
 
 // whyUnfilled returns why the flags keep the call from filling gaps, or "".
 func (d *design) whyUnfilled() string {
-	switch {
-	case d.epsilon != 0:
-		return "it cannot be combined with --privacy"
-	case d.keys.Reveal != "":
-		return "it cannot be combined with --reveal"
-	}
-	return ""
+	return reasonIf(d.keys.Reveal != "", "it cannot be combined with --reveal")
 }

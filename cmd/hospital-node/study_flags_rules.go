@@ -40,12 +40,13 @@ var kindLabels = map[studyKind]string{
 
 // parse checks the command line, completes it, and prints its warnings.
 func (d *design) parse(a *cli.App, tables []string) error {
+	isChosen := d.given("privacy", "exact")
 	warnings, err := d.read(tables)
 	a.WarnAll(warnings)
 
-	// That variable has made the rehearsals private: see readsEnvironment.
-	if d.proposes() && d.kind != fileKind && !d.given("privacy") && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {
-		a.Warnf("This study has no differential privacy, because %s does not read HOSPITAL_NODE_PRIVACY: type --privacy.", commandLabels[d.command])
+	// That variable has set the epsilon of the rehearsals: see readsEnvironment.
+	if d.proposes() && d.kind != fileKind && !isChosen && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {
+		a.Warnf("HOSPITAL_NODE_PRIVACY has no effect, because %s does not read it: type --privacy.", commandLabels[d.command])
 	}
 	return err
 }
@@ -59,7 +60,8 @@ func (d *design) read(tables []string) (warnings []string, err error) {
 	}
 	d.chooseKind()
 
-	for _, check := range []func() error{d.checkExcused, d.readLists, d.checkSweep, d.checkValues, d.checkRefused, d.checkKind} {
+	checks := []func() error{d.checkExcused, d.readLists, d.checkSweep, d.checkValues, d.checkRefused, d.checkKind, d.choosePrivacy}
+	for _, check := range checks {
 		if err := check(); err != nil {
 			return nil, cli.BadInput(err)
 		}
@@ -128,7 +130,7 @@ func (d *design) checkValues() error {
 	case d.keys.Hybrid && !slices.Contains(schemes, protocol.SchemePaillier) && !fileNamesScheme:
 		return errors.New("--hybrid only applies to scheme paillier: use --scheme paillier, or leave --hybrid out")
 	case d.proposes() && d.given("privacy") && !(d.epsilon > 0): // a rehearsal takes 0 for no noise, but a study must not by mistake
-		return fmt.Errorf("--privacy %v: epsilon must be above 0; a study without differential privacy needs no such flag", d.epsilon)
+		return fmt.Errorf("--privacy %v: epsilon must be above 0; a training without noise needs --exact, and a statistical question no flag", d.epsilon)
 	case d.program.Bits != 0 && d.kind != programKind && d.command == demoCommand:
 		return errors.New("--update-bits is for the updates of a program: name one with --program")
 	}

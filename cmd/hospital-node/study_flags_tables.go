@@ -23,6 +23,9 @@ func (d *design) readTables(ctx context.Context, names []string) (c *cohort.Coho
 	default: // the tables decide the number of hospitals
 		c, data.LeftOut, err = cohort.Read(ctx, d.keys.Dictionary, d.tables, 0, d.asked(names))
 	}
+	if err == nil {
+		err = d.checkPrivateAmong(len(c.Names))
+	}
 	if err != nil {
 		return nil, data, err
 	}

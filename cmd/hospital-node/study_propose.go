@@ -30,11 +30,11 @@ const (
 		"  \"Risk\" = \"glm(readmitted ~ age + sex, binomial)\""
 
 	proposeExamples = "  hospital-node study propose --home bern --outcome readmitted --model mlp --scheme paillier\n" +
-		"  hospital-node study propose --home bern --program 'python3 train.py'\n" +
+		"  hospital-node study propose --home bern --program 'python3 train.py' --privacy 3\n" +
 		"  hospital-node study propose --home bern --ask 'glm(readmitted ~ age + sex, binomial)'\n" +
 		"  hospital-node study propose --home bern readmission.toml"
 
-	proposeCommonFlags = "home outcome without model program ask dictionary rounds scheme privacy name purpose as again draft reveals"
+	proposeCommonFlags = "home outcome without model program ask dictionary rounds scheme privacy exact name purpose as again draft reveals"
 )
 
 func newStudyPropose(a *cli.App) *cobra.Command {
@@ -44,6 +44,8 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 		Use:   "propose [FILE]",
 		Short: "Propose a study to the other hospitals, and approve it here",
 		Long: proposeIntroduction + "\n\n" +
+			"--outcome is private unless --exact is given. Any other training needs --privacy or --exact, or the\n" +
+			"like key in its file. Each approver of an exact training repeats --exact.\n\n" +
 			"Flags use the home's dictionary.toml, or that of the latest study, and return the earlier study if they\n" +
 			"are repeated. If there is no dictionary yet, the command drafts one from the home's table into a new\n" +
 			"folder, for you to read, and prints the command that proposes it. --program tries the program on the\n" +
@@ -63,6 +65,7 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 			if err := d.parse(a, nil); err != nil {
 				return nil, err
 			}
+			f.Exact = d.exact
 			if d.kind == fileKind {
 				return proposeStudy(cmd.Context(), a, f, d.studyFile)
 			}

@@ -25,7 +25,7 @@ const (
 		"  hospital-node sim patients.csv --outcome died --model mlp --split died:0.3 --away 0,0.3 --out paper\n" +
 		"  hospital-node sim --away 0.2 --hospitals 8 --scheme shamir,paillier --tolerate-dropouts 1,3 --runs 5"
 
-	simCommonFlags = "away outage runs hospitals scheme tolerate-dropouts outcome model program ask rounds out"
+	simCommonFlags = "away outage runs hospitals scheme tolerate-dropouts outcome model program ask rounds privacy exact out"
 )
 
 func newSim(a *cli.App) *cobra.Command {
@@ -82,7 +82,7 @@ func newSim(a *cli.App) *cobra.Command {
 
 // testProtocol completes f from the flags that a test shares with a sweep, and runs it.
 func testProtocol(a *cli.App, cmd *cobra.Command, d *design, f *sim.Settings) (any, error) {
-	shared := strings.Fields("hospitals scheme hybrid tolerate-dropouts drop fault seed runs")
+	shared := strings.Fields("hospitals scheme hybrid tolerate-dropouts drop fault seed runs exact")
 	isForSweeps := func(flag *pflag.Flag) bool { return d.hasRow(flag) && !slices.Contains(shared, flag.Name) }
 	misplaced := refuseFlags(cmd, isForSweeps, "only applies to a sweep: add --away, such as --away 0.1")
 	if err := cmp.Or(refuseRateAsDrop(d.drops), misplaced, d.readLists()); err != nil {

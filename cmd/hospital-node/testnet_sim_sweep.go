@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/BurntSushi/toml"
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/node/study"
 	"consilium/testnet"
 )
 
@@ -48,9 +50,15 @@ func simulateManifest(a *cli.App, sim *cobra.Command, d *design, args []string) 
 		return nil, cli.BadInput(fmt.Errorf("sim takes no argument %q, only one manifest in a .toml file: to sweep a study on tables, "+
 			"add --away, such as --away 0.1, or --drop", strings.Join(args, " ")))
 	}
-	describesStudy := func(flag *pflag.Flag) bool { return !slices.Contains([]string{"out", "shard", "mode"}, flag.Name) }
+	describesStudy := func(flag *pflag.Flag) bool {
+		return !slices.Contains([]string{"out", "shard", "mode", "exact"}, flag.Name)
+	}
 	if err := refuseFlags(sim, describesStudy, "does not apply to a manifest: set it there (docs/reference/manifest.md)"); err != nil {
 		return nil, err
+	}
+	var keys testnet.Manifest
+	if _, _ = toml.DecodeFile(args[0], &keys); d.exact && keys.Study.Privacy != nil { // the sweep reports a faulty file
+		return nil, cli.BadInput(study.ErrExactWithNoise)
 	}
 
 	f := &testnetFlags{manifest: args[0], mode: cmp.Or(d.demo.Mode, testnet.Sim), out: d.out, shard: d.sweep.shard, timeout: testnetTimeout}

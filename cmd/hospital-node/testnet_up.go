@@ -70,7 +70,7 @@ const (
 		"  hospital-node testnet up patients.csv --program 'python3 train.py'\n" +
 		"  hospital-node testnet up aachen.csv bern.csv chur.csv --study study.toml"
 
-	upCommonFlags = "dir outcome without model program ask study interpreter hospitals split rounds scheme hybrid privacy tolerate-dropouts"
+	upCommonFlags = "dir outcome without model program ask study interpreter hospitals split rounds scheme hybrid privacy exact tolerate-dropouts"
 )
 
 func newTestnetUp(a *cli.App) *cobra.Command {
@@ -109,7 +109,8 @@ type upReport struct {
 	Page    string `json:"page,omitempty"`     // of `up` and `status`: the address of the testnet's page, with its secret
 	TestKey bool   `json:"test_key,omitempty"` // of `up`: the Paillier key protects nothing
 
-	earlier []service.Listed // the studies that a resumed testnet already had
+	earlier  []service.Listed  // the studies that a resumed testnet already had
+	consents []service.Consent // that an approval of Study needs
 }
 
 func newUpReport(dir string, hospitals []standing.Status) *upReport {
@@ -143,6 +144,7 @@ func runTestnetUp(ctx context.Context, a *cli.App, f *upFlags) error {
 		return err
 	}
 	defer federation.Close()
+	f.remarkOnChoice(a, study)
 
 	// Events queue until the introduction is printed. A terminal that does not read must not hold up the nodes.
 	events := make(chan string, maxQueuedEvents)
@@ -226,6 +228,14 @@ func startTestnet(ctx context.Context, federation *standing.Federation, f *upFla
 		r.Study = r.earlier[0].Name
 	}
 
+	if r.Study != "" {
+		listed, err := federation.Members()[0].Client().Look(ctx, r.Study)
+		if err != nil {
+			return nil, err
+		}
+		r.consents = listed.Consents
+	}
+
 	for _, m := range federation.Members() {
 		if f.startsAtOnce() && r.Study != "" {
 			if err := m.Approve(ctx, r.Study); err != nil {
@@ -265,7 +275,11 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 	a.Printf("\nEach hospital's own page. A link works once, and you choose a passphrase there:\n\n%s", cli.Aligned(pages))
 
 	study := func(verb string, at standing.Status) string {
-		return fmt.Sprintf("  hospital-node study %s %s --home %s\n", verb, r.Study, words.Shell(at.Home))
+		var flags string
+		if verb == "approve" {
+			flags = service.Flags(r.consents)
+		}
+		return fmt.Sprintf("  hospital-node study %s %s --home %s%s\n", verb, r.Study, words.Shell(at.Home), flags)
 	}
 	first := r.Hospitals[0]
 	last := r.Hospitals[len(r.Hospitals)-2:]

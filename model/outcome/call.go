@@ -5,7 +5,6 @@ import (
 	"strconv"
 	"strings"
 
-	"consilium/internal/base/words"
 	"consilium/model/formula"
 	"consilium/model/nnetcall"
 	"consilium/model/table"
@@ -19,7 +18,6 @@ type Method int
 const (
 	Adam         Method = iota
 	CarriedLBFGS        // optimiser = "carried-lbfgs"
-	DPSGD               // noisy gradients of sampled patients
 	Adaptive            // adaptive = TRUE
 )
 
@@ -45,13 +43,11 @@ type Request struct {
 
 	HasHiddenLayer bool
 	IsPrivate      bool
-	IsOnShares     bool   // by --reveal
-	IsClosed       bool   // on shares, only the answer is revealed
-	HasBarred      bool   // an earlier first sum lacked a member, for whom only revision 1 of adaptive = TRUE does not wait
-	Obstacle       string // why a sweep cannot simulate adaptive = TRUE, or ""
+	IsOnShares     bool // by --reveal
+	IsClosed       bool // on shares, only the answer is revealed
+	HasBarred      bool // an earlier first sum lacked a member, for whom only revision 1 of adaptive = TRUE does not wait
 
-	Tuning  []string          // the flags that tune the training, such as --rounds
-	Options []nnetcall.Option // what these set in the call
+	Options []nnetcall.Option // what flags such as --rounds set in the call
 }
 
 // Call is a call for which --outcome stands.
@@ -61,7 +57,6 @@ type Call struct {
 	Remark string
 
 	Method Method
-	Why    string // for DPSGD, what in the command has ruled out Adaptive
 	Rows   Rows
 }
 
@@ -70,34 +65,15 @@ func (c Call) IsTolerant() bool { return c.Rows == AllRows && c.Method != Adapti
 
 // Write returns the call for a request.
 func Write(r Request) Call {
-	why := r.whyNotAdaptive()
 	switch {
-	case !r.IsPrivate && !r.IsOnShares:
-		return r.exactCall()
-	case r.IsPrivate && why == "":
+	case r.IsPrivate:
 		return r.adaptiveCall()
+	case !r.IsOnShares:
+		return r.exactCall()
 	}
 
-	r.Rows = CompleteRows // the other options need exact sums
-	c := Call{Text: r.text(r.firstOptions(1)), Rows: r.Rows}
-	if r.IsPrivate {
-		c.Method = DPSGD
-		c.Why = why
-	}
-	return c
-}
-
-// whyNotAdaptive returns what in the command rules out adaptive = TRUE, or "". That method has no settings.
-func (r Request) whyNotAdaptive() string {
-	switch {
-	case r.IsOnShares:
-		return "--reveal"
-	case r.Tuning != nil:
-		return words.And(r.Tuning)
-	case r.isSurvival(): // which DP-SGD refuses with the reason
-		return "Surv()"
-	}
-	return r.Obstacle
+	r.Rows = CompleteRows // the other options need sums
+	return Call{Text: r.text(r.firstOptions(1)), Rows: r.Rows}
 }
 
 func (r Request) adaptiveCall() Call {

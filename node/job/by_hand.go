@@ -68,6 +68,15 @@ func (b *ByHand) Retired(home string) error {
 	return errors.Join(why, err)
 }
 
+// IsBegun reports whether a home has started the study before, under any release.
+func (b *ByHand) IsBegun(home string) (bool, error) {
+	dir := node.StudyDir(home, b.Study.Hash())
+	if _, err := os.Stat(filepath.Join(dir, byHandFile)); err == nil {
+		return true, nil
+	}
+	return hasBegun(dir)
+}
+
 // Save makes the home remember the study. The caller holds the home's lock.
 func (b *ByHand) Save(home string) error {
 	dir := node.StudyDir(home, b.Study.Hash())

@@ -12,7 +12,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/curve"
-	"consilium/model/outofrange"
 	"consilium/model/plain"
 	"consilium/node/health"
 	"consilium/node/record"
@@ -37,7 +36,7 @@ type studyView struct {
 	Misfits             []string // what the data team has to do first
 	Weigh               []string
 	Reveals             []revealed
-	Merged              []service.Consent
+	Consents            []service.Consent // other than Reveals
 	Earlier             []earlier
 	EarlierNote         string
 	Compared            bool // the comparison with earlier studies is shown, as it is until the study starts
@@ -140,10 +139,10 @@ func (p *Server) view(f *service.Shown) studyView {
 		v.Blocked = "Your data team has to prepare the table first. You can reject the study already."
 	}
 	for _, c := range f.Consents {
-		if strings.HasPrefix(c.Code, outofrange.MergedConsent) {
-			v.Merged = append(v.Merged, c)
-		} else {
+		if c.Code == service.Reveals(c.Hospital) {
 			v.Reveals = append(v.Reveals, p.revealed(c))
+		} else {
+			v.Consents = append(v.Consents, c)
 		}
 	}
 

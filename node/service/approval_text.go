@@ -187,7 +187,9 @@ func describeTestKey(e *catalogue.Entry) string {
 func describeConsents(all []Consent) string {
 	var texts []string
 	for _, c := range all {
-		texts = append(texts, c.Text)
+		if c.Code != Exact { // its risk is among the general ones
+			texts = append(texts, c.Text)
+		}
 	}
 	return strings.Join(texts, "\n")
 }

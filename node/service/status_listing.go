@@ -131,7 +131,7 @@ func (s *Service) list(e *catalogue.Entry) Listed {
 		Asked:    study.Proposal.Time.Format("2006-01-02"),
 		Purpose:  study.Purpose,
 		Answers:  map[string]*string{},
-		Consents: consentsAmong(e.Roster, study.Spec),
+		Consents: consentsAmong(e.Roster, e.Self, study.Spec),
 		Person:   study.Proposal.Person,
 		Proposed: study.Proposal.Time,
 		Whole:    study.Whole,

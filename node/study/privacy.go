@@ -25,6 +25,9 @@ func (s *Study) checkPrivacy() error {
 	if s.Privacy == nil {
 		return nil
 	}
+	if s.Exact {
+		return ErrExactWithNoise
+	}
 	return kinds[s.Kind()].noise()
 }
 

@@ -277,7 +277,7 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 		return "", err
 	}
 
-	wanted := service.Wanted{Person: "testnet", Files: files}
+	wanted := service.Wanted{Person: "testnet", Files: files, Accept: acceptsExact()}
 	if s, err := study.Read(file); err == nil && s.ExternalReads().IsFolder() { // else the node says what is wrong
 		wanted.Folder = f.opener.folderOf(all[0].Name, s.ExternalReads().Path)
 	}

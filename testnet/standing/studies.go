@@ -65,6 +65,9 @@ func (f *Federation) Live(
 	return l.report, l.run(ctx)
 }
 
+// acceptsExact returns the consent that a testnet gives unasked. One person holds all its tables, so its sums reveal nothing to anybody.
+func acceptsExact() []string { return []string{service.Exact} }
+
 // propose submits a study at the hospital named by.
 func (f *Federation) propose(
 	ctx context.Context, files map[string][]byte, by string, faults []protocoltest.Fault, progress func(string),
@@ -82,7 +85,7 @@ func (f *Federation) propose(
 		started:    time.Now(),
 	}
 
-	shown, err := proposer.Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files})
+	shown, err := proposer.Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files, Accept: acceptsExact()})
 	if err != nil {
 		return nil, err
 	}
@@ -188,7 +191,7 @@ func (r *Resident) Approve(ctx context.Context, hash string) error {
 		shown, err := r.Client().Show(ctx, hash[:min(16, len(hash))], "")
 		if err == nil && shown.Mine == "" {
 			folder := r.federation.opener.folderOf(r.Name, shown.Provenance.ReadsAt)
-			reply := service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash, Folder: folder}
+			reply := service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash, Folder: folder, Accept: acceptsExact()}
 			for _, c := range shown.Consents {
 				if strings.HasPrefix(c.Code, outofrange.MergedConsent) { // a rehearsal only warns of these
 					reply.Accept = append(reply.Accept, c.Code)

@@ -92,13 +92,14 @@ class Federation:
 
     def ask(self, questions: Questions, *, purpose: str, name: Optional[str] = None, population: Optional[str] = None,
             reveal: Optional[str] = None, helpers: Union[str, Iterable[str]] = (), again: bool = False,
-            reveals: Union[str, Iterable[str]] = ()) -> Study:
+            reveals: Union[str, Iterable[str]] = (), privacy: Optional[float] = None, exact: bool = False) -> Study:
         """Proposes a study and does not wait. The same questions once more are the same study, unless `again`. `reveals` names the
-        hospitals whose own totals may follow from this study and an earlier one, as when one is left out for validation."""
-        files = {"study.toml": _study_file(_with_titles(questions), name, purpose, population, reveal, helpers, reveals)}
+        hospitals whose own totals may follow from this study and an earlier one, as when one is left out for validation. A call of
+        nnet needs `privacy`, the epsilon of differential privacy, or `exact`, under which any member may reconstruct a patient."""
+        files = {"study.toml": _study_file(_with_titles(questions), name, purpose, population, reveal, helpers, reveals, privacy)}
         if self.dictionary:
             files["dictionary.toml"] = _read(self.dictionary)
-        more = ["--again"] if again else []
+        more = [flag for flag, is_set in (("--again", again), ("--exact", exact)) if is_set]
         return Study(self._program, self._program.here("study", "propose", "-", *more, text=json.dumps(files)))
 
     def study(self, name: str) -> Study:
@@ -362,11 +363,13 @@ def _with_titles(questions: Questions) -> Mapping[str, str]:
 
 
 def _study_file(questions: Mapping[str, str], name: Optional[str], purpose: str, population: Optional[str], reveal: Optional[str],
-                helpers: Union[str, Iterable[str]] = (), reveals: Union[str, Iterable[str]] = ()) -> str:
+                helpers: Union[str, Iterable[str]] = (), reveals: Union[str, Iterable[str]] = (), privacy: Optional[float] = None) -> str:
     """The study as TOML, in which a text or a list is written as in JSON."""
     head = {"name": name or _study_name(purpose), "purpose": purpose, "dictionary": "dictionary.toml", "population": population,
             "reveal": reveal, "helpers": _names(helpers), "reveals": _names(reveals)}
     lines = [f"{key} = {_toml_value(value)}" for key, value in head.items() if value]
+    if privacy is not None:
+        lines += ["[privacy]", f"epsilon = {float(privacy)!r}"]
     return "\n".join([*lines, "[analysis]", *(f"{_toml_value(title)} = {_toml_value(q)}" for title, q in questions.items()), ""])
 
 

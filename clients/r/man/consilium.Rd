@@ -16,7 +16,8 @@ federation(home = NULL, program = "hospital-node", dictionary = NULL)
 variables(federation)
 studies(federation)
 ask(federation, ..., purpose, name = NULL, population = NULL, reveal = NULL, helpers = NULL,
-    wait = TRUE, again = FALSE, privacy = NULL, complete = NULL, reveals = NULL)
+    wait = TRUE, again = FALSE, privacy = NULL, complete = NULL, reveals = NULL,
+    exact = FALSE)
 study(federation, name, wait = FALSE)
 training(federation, name, which = 1)
 rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population = NULL)
@@ -40,6 +41,8 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
   \item{which}{of the study's networks, by number or title.}
   \item{again}{ask anew. Otherwise the same questions have the answer that is there.}
   \item{privacy}{the epsilon of differential privacy for the whole study. Without it the answers are exact.}
+  \item{exact}{train an \code{nnet} without \code{privacy}, although any member may then reconstruct a patient. Every approval has
+    to repeat it.}
   \item{complete}{\code{TRUE}, or names of variables: all questions use the patients who have all of these.}
   \item{tables}{a data frame or a CSV file for each hospital. A single one is dealt out to four.}
 }

@@ -65,7 +65,7 @@ func NewRun(a *cli.App) *cobra.Command {
 			"With --study it runs only that study, which the other hospitals also start by hand, and then exits.\n" +
 			"Hospitals may join late, leave and return: the node waits for a quorum, and resumes after a restart.\n" +
 			"A file that this home has run before resumes its study, with the settings that it began with.",
-		Example: "  hospital-node run --home north\n  hospital-node run --home north --study study.toml --data processed.cleveland.data",
+		Example: "  hospital-node run --home north\n  hospital-node run --home north --study study.toml --exact --data processed.cleveland.data",
 		RunE:    a.Reports(func(cmd *cobra.Command, _ []string) (any, error) { return runNode(cmd.Context(), a, f) }),
 	}
 	flags := cmd.Flags()
@@ -124,6 +124,9 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 	}
 	settings, members, byHand, err := f.readFiles()
 	if err != nil {
+		return nil, cli.BadInput(err)
+	}
+	if err := f.checkExact(byHand); err != nil {
 		return nil, cli.BadInput(err)
 	}
 	j, options, err := f.prepare(ctx, a, settings, members, byHand.Study)
@@ -282,6 +285,27 @@ func (f *runFlags) job(ctx context.Context, place job.Place, s *study.Study) (*j
 			words.Shell(f.home), words.Shell(beside)))
 	}
 	return j, err
+}
+
+// checkExact refuses a training without noise, unless the person who starts it has agreed, or the home has begun it before. The file's key
+// exact will not do, since somebody else may have written it.
+func (f *runFlags) checkExact(byHand *job.ByHand) error {
+	s := byHand.Study
+	if f.exact && s.Privacy != nil {
+		return study.ErrExactWithNoise
+	}
+	if f.exact || f.control > 0 || !s.TrainsExactly() {
+		return nil
+	}
+
+	if isBegun, err := byHand.IsBegun(f.home); isBegun || err != nil {
+		return err
+	}
+	advice := "If you agree, start it with --exact"
+	if !s.Kind().OnShares() {
+		advice += ". For differential privacy, as --privacy gives it to a proposal, all hospitals need a file with epsilon = 3 below [privacy]"
+	}
+	return fmt.Errorf("%s: %s %s", f.study, s.ExactRisk(), advice)
 }
 
 // checkConsent refuses a study that shows hospitals' own totals, unless the person who starts it has agreed. Invented rows need no

@@ -10,8 +10,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/BurntSushi/toml"
+
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/node/service"
+	"consilium/node/study"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 )
@@ -21,6 +24,12 @@ func ProposeFromStdin(ctx context.Context, a *cli.App, f *Flags) (*Report, error
 	files, err := SentFiles(a.Stdin)
 	if err != nil {
 		return nil, err
+	}
+
+	var keys study.Study
+	_, _ = toml.Decode(string(files[proposal.StudyFile]), &keys) // the node reports a faulty file
+	if f.Exact && keys.Privacy != nil {
+		return nil, cli.BadInput(study.ErrExactWithNoise)
 	}
 	return ProposeOnce(ctx, a, f, files)
 }

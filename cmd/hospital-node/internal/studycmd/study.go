@@ -45,6 +45,9 @@ func (f *Flags) DefineReveals(c *cobra.Command) {
 
 // Accepts returns the codes of the consents that the flags give.
 func (f *Flags) Accepts() (codes []string) {
+	if f.Exact {
+		codes = append(codes, service.Exact)
+	}
 	for _, hospital := range f.Reveals {
 		codes = append(codes, service.Reveals(hospital))
 	}
@@ -115,7 +118,7 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 				"its remedy. --verbose adds each variable, the exact question and more on each risk.", showStudy),
 		one("approve", "Approve a study for this hospital",
 			"Shows the study unless you have seen it, and approves it. It starts when enough hospitals have\n"+
-				"approved it and are connected.", approveStudy),
+				"approved it and are connected. A training without noise needs --exact from each approver.", approveStudy),
 		one("reject", "Reject a study; this is final", "", refuseStudy),
 		one("stop", "Withdraw from a study, or cancel one that this hospital proposed",
 			"This hospital sends nothing further. The others continue if they can, but a study that this hospital\n"+
