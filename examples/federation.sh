@@ -21,9 +21,9 @@ done
 for h in $hospitals; do ./hospital-node cluster sign --home "$h" roster.toml; done
 printf 'task = "synthetic"\nrounds = 100\ntick = "20ms"\n' >study.toml
 
-run() { ./hospital-node run --home "$1" --roster roster.toml --study study.toml --quiet >"$1.out"; }
+run() { ./hospital-node run --home "$1" --roster roster.toml --study study.toml --exact --quiet >"$1.out"; }
 for h in north south west; do run "$h" & done
-./hospital-node run --home east --roster roster.toml --study study.toml --quiet &
+./hospital-node run --home east --roster roster.toml --study study.toml --exact --quiet &
 east=$!
 until [ -e east/status.json ]; do :; done
 sleep 1

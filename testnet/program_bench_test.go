@@ -109,7 +109,7 @@ func (c fitCase) measureNodes(b *testing.B, build, keys string) {
 	var watched []stepper
 	for i, m := range members {
 		pid := startIn(b, dir, c.lines.command(i, build, "run", "--quiet", "--serve", "--home", m.Home, "--roster", "roster.toml",
-			"--study", "study.toml", "--data", fmt.Sprint("pictures", i)))
+			"--study", "study.toml", "--exact", "--data", fmt.Sprint("pictures", i)))
 		watched = append(watched, stepper{node: pid, log: filepath.Join(m.Home, "studies", "*", "history.jsonl"), mark: `"train"`})
 	}
 	c.report(b, watched)

@@ -28,7 +28,8 @@ func TestCommandLineIsDocumented(t *testing.T) {
 		"`error` (null, or `{code, message, hint, kind}`) and the command's own fields. Diagnostics and progress go to standard\n" +
 		"error. A flag that is not given is taken from the environment: `--test-fraction` from `HOSPITAL_NODE_TEST_FRACTION`.\n" +
 		"Some flags ignore the environment, and must be given on the command line: in `testnet up` and `study propose`, most\n" +
-		"flags that describe the study, and in `demo` and `sim`, `--name`, `--purpose`, `--outcome` and `--file`.\n")
+		"flags that describe the study, and in `demo` and `sim`, `--name`, `--purpose`, `--outcome` and `--file`.\n" +
+		"No command reads `--exact` from there.\n")
 	describeCommands(&b, documentedCommands(newRoot(&cli.App{})))
 	describeSettings(t, &b)
 	everyFlag(newRoot(&cli.App{}), func(c *cobra.Command, f *pflag.Flag) {

@@ -108,5 +108,5 @@ func TestOnlyTheAuthorReadsOfAFileThatWasLeftBehind(t *testing.T) {
 	f.write("train.py", looksForFiles)
 	f.write("runs/1.bin", "text")
 	f.write("export/rows", "text")
-	f.expect(f.run(exitOK, "study propose --home bern --reads data --folder export --program '"+systemPython+" train.py'"), "looked for runs/1.bin")
+	f.expect(f.run(exitOK, "study propose --home bern --exact --reads data --folder export --program '"+systemPython+" train.py'"), "looked for runs/1.bin")
 }

@@ -34,7 +34,7 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	w.write("new.csv", w.read("dresden.csv"))
-	const demo = "demo " + threeTables + " --outcome readmitted --rounds 8"
+	const demo = "demo " + threeTables + " --outcome readmitted --exact --rounds 8"
 	const method = "a study always holds back"
 
 	// The table is computed in the clear, and the line from the nodes' sums.
@@ -62,9 +62,6 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 	}
 
 	w.expect(w.run(exitOK, demo+" --outcome age"), "MSE", "R²")
-	if printed := w.run(exitOK, demo+" --privacy 8"); strings.Contains(printed, "all together") {
-		t.Errorf("a model of DP-SGD is compared:\n%s", printed)
-	}
 }
 
 func TestADemoReadsLikeATraining(t *testing.T) {
@@ -72,7 +69,7 @@ func TestADemoReadsLikeATraining(t *testing.T) {
 	t.Parallel()
 
 	w := newWorkspace(t, "dropouts")
-	const demo = "demo patients.csv --outcome readmitted --model mlp --scheme shamir --rounds 12"
+	const demo = "demo patients.csv --outcome readmitted --exact --model mlp --scheme shamir --rounds 12"
 	printed := w.run(exitOK, demo+" --drop 2@train4+1 --without sex,smoker,systolic")
 	w.expect(printed, "Neural network with 8 hidden units", "The model leaves out", "Each hospital saw only the sums")
 
@@ -113,7 +110,7 @@ func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
 }
 
 func TestASweepDescribesAScriptedAbsence(t *testing.T) {
-	const sweep = "sim ../../examples/guide/bern.csv --outcome readmitted --rounds 25 --runs 1 "
+	const sweep = "sim ../../examples/guide/bern.csv --outcome readmitted --exact --rounds 25 --runs 1 "
 	w := &workspace{t: t}
 	w.expect(typeCommand(t, exitInput, strings.Fields(sweep+"--away 0 --hospitals 4,8")...), "--hospitals 4 and then --hospitals 8")
 	w.expect(typeCommand(t, exitInput, strings.Fields(sweep+"--away c:0.5")...), `away = "0.5" in its [[hospital]]`)
@@ -131,7 +128,7 @@ func TestADemoOffersAnotherSeedAfterAPoorOptimum(t *testing.T) {
 	t.Parallel()
 
 	w := newWorkspace(t, "guide")
-	printed := w.run(exitOK, "demo aachen.csv chur.csv dresden.csv --outcome readmitted --model mlp")
+	printed := w.run(exitOK, "demo aachen.csv chur.csv dresden.csv --outcome readmitted --exact --model mlp")
 	line := regexp.MustCompile(`aachen alone is clearly better.*\n +hospital-node (.*)`).FindStringSubmatch(printed)
 	if line == nil {
 		t.Fatalf("want a line with another seed in:\n%s", printed)
@@ -158,7 +155,7 @@ func TestADemoEndsWithTheConsentThatPartnersWouldNeed(t *testing.T) {
 		w.write(name, rows)
 	}
 
-	const demo = "demo a.csv b.csv c.csv --outcome died"
+	const demo = "demo a.csv b.csv c.csv --exact --outcome died"
 	printed := w.run(exitOK, demo)
 	w.expect(printed, "which the rows of b.csv and c.csv contradict")
 	if !strings.HasSuffix(strings.TrimSpace(printed), demo+" --without referred") {

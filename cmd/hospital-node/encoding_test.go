@@ -29,7 +29,7 @@ func TestATableThatIsNotUTF8NeedsItsEncoding(t *testing.T) {
 		{"data", "describe", file, "--out", t.TempDir()},
 		{"found", "heart", "--home", filepath.Join(t.TempDir(), "bern"), "--data", file, "--address", "127.0.0.1:4001", "--invite", "a,b"},
 		{"demo", file, "--ask", "lm(Größe ~ sex)", "--split", "ill:100"},
-		{"demo", file, "--outcome", "ill", "--out", model},
+		{"demo", file, "--outcome", "ill", "--exact", "--out", model},
 		{"predict", file, "--model", model},
 	} {
 		refusal := typeCommand(t, exitInput, line...)

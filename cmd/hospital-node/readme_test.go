@@ -35,7 +35,8 @@ var readmeCommand = regexp.MustCompile(`(?m)^(?:go run ./cmd/)?hospital-node (.*
 func commandsIn(text string) (lines []string) {
 	for _, match := range readmeCommand.FindAllStringSubmatch(text, -1) {
 		line := strings.Replace(match[1], "--runs 10", "--runs 1", 1)
-		if strings.Contains(line, "--outcome") || strings.HasPrefix(line, "demo patients.csv") {
+		isPrivateOutcome := strings.Contains(line, "--outcome") && !strings.Contains(line, "--exact")
+		if !isPrivateOutcome && (strings.Contains(line, "--outcome") || strings.HasPrefix(line, "demo patients.csv")) {
 			line += " --rounds 3"
 		}
 		lines = append(lines, line)

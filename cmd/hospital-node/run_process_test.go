@@ -72,7 +72,7 @@ func (in *institution) must(args ...string) []byte {
 
 func (in *institution) runArgs(name string) []string {
 	return []string{"run", "--home", in.path(name), "--roster", in.path("roster.toml"), "--study", in.path("study.toml"), "--json",
-		"--quiet"}
+		"--quiet", "--exact"}
 }
 
 // models checks that all hospitals hold the same model.

@@ -68,7 +68,7 @@ func (e *episode) run(arguments ...string) (out commandOutput, err error) {
 var advisedDemo = regexp.MustCompile(`(?m)^ *hospital-node (demo .*)$`)
 
 func (e *episode) checkCommands() error {
-	line := slices.Concat(e.files, []string{"--outcome", e.Term(), "--scheme", "shamir"}, e.Flags, e.dictionaryFlags())
+	line := slices.Concat(e.files, []string{"--outcome", e.Term(), "--scheme", "shamir"}, e.Flags, e.exactFlag(), e.dictionaryFlags())
 	further := []string{"--out", "model"}
 	if !e.has("--privacy") && !e.has("--model") {
 		further = append(further, "--test-fraction", "0")

@@ -149,12 +149,21 @@ func (e *episode) excuse(format string, a ...any) {
 
 func (e *episode) has(flag string) bool { return slices.Contains(e.Flags, flag) }
 
+// exactFlag returns --exact unless the episode is private.
+func (e *episode) exactFlag() []string {
+	if e.has("--privacy") {
+		return nil
+	}
+	return []string{"--exact"}
+}
+
 // design returns a command with the episode's flags and some further words.
 func (e *episode) design(command studyCommand, further ...string) *design {
 	line := append([]string{"--outcome", e.Term()}, further...)
 	if !e.has("--drop") { // which reads nothing, and which a proposal refuses
 		line = append(line, e.Flags...)
 	}
+	line = append(line, e.exactFlag()...)
 	for i, word := range line {
 		line[i] = words.Shell(word)
 	}

@@ -90,7 +90,7 @@ func (in *theirTables) study(roster, text string, who ...string) map[string]endi
 			result := in.path(name + "/model.json")
 			_ = os.Remove(result)
 			args := append([]string{"run", "--home", in.path(name), "--roster", roster, "--study", in.path("this.toml"), "--data",
-				in.path(name + ".csv")}, strings.Fields(flags)...)
+				in.path(name + ".csv"), "--exact"}, strings.Fields(flags)...)
 			cmd := in.command(ctx, args...)
 			var said bytes.Buffer
 			cmd.Stderr = &said

@@ -23,7 +23,7 @@ func TestFourCommandsTrainOneModel(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	const flags = " --outcome readmitted --model mlp --scheme paillier --dictionary dictionary.toml --rounds 3 --rate 0.05 --test-fraction 0"
+	const flags = " --outcome readmitted --exact --model mlp --scheme paillier --dictionary dictionary.toml --rounds 3 --rate 0.05 --test-fraction 0"
 	w := newWorkspace(t, "guide")
 	w.write("bern.csv", regexp.MustCompile(`(?m)^7\d,`).ReplaceAllString(w.read("bern.csv"), ",")) // so that ages are imputed
 
@@ -53,7 +53,7 @@ func TestFourCommandsTrainOneModel(t *testing.T) {
 func (w *workspace) approveAndWatch(count int) (name string) {
 	for _, home := range []string{"testnet/aachen", "testnet/chur"} {
 		name = w.latestStudy(home, count)
-		w.run(exitOK, "study approve "+name+" --home "+home)
+		w.run(exitOK, "study approve --exact "+name+" --home "+home)
 	}
 	w.run(exitOK, "study watch --home testnet/bern "+name)
 	return name
@@ -97,19 +97,19 @@ func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
 	for _, file := range []string{"bern.csv", "chur.csv"} {
 		w.write(file, strings.Replace(w.read(file), "readmitted", "Came back", 1))
 	}
-	const flags = " --outcome 'Came back' --rounds 3"
-	w.expect(w.run(exitOK, "sim bern.csv --verbose --runs 1 --drop 2@train2 --complete='Came back'"+flags), "nnet(came_back ~ .", "1 of 1")
+	const flags = " --outcome 'Came back'"
+	w.expect(w.run(exitOK, "sim bern.csv --exact --rounds 3 --verbose --runs 1 --drop 2@train2 --complete='Came back'"+flags), "nnet(came_back ~ .", "1 of 1")
 
 	w.startTestnet(threeTables + " --scheme auto --tolerate-dropouts 0")
 	const propose = "study propose --home testnet/bern" + flags
-	w.expect(w.run(exitInput, propose+" --scheme paillier"), "keys make")
-	const private = propose + " --privacy 3 --scheme masked --name pilot --purpose Why --as Office"
+	w.expect(w.run(exitInput, propose+" --exact --scheme paillier"), "keys make", "--home testnet/bern --exact\n")
+	const private = propose + " --privacy 4 --scheme masked --name pilot --purpose Why --as Office"
 	printed := w.run(exitInput, private)
-	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", "drops incomplete patients", "The dot stands for age,")
+	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", "The dot stands for age,")
 
 	w.followAdvice(printed)
 	w.expect(w.run(exitOK, "study show pilot --home testnet/bern --files shown"), "Office")
-	w.expect(w.read("shown/study.toml"), `purpose = "Why"`, `scheme = "masked"`, "epsilon = 3", "rounds = 3")
+	w.expect(w.read("shown/study.toml"), `purpose = "Why"`, `scheme = "masked"`, "epsilon = 4")
 
 	// A partner with the same header needs no mapping, and one with another gets instructions for it.
 	w.run(exitOK, "study approve --home testnet/chur "+w.latestStudy("testnet/chur", 1))
@@ -136,7 +136,7 @@ func TestAProgramIsPackedAndProposed(t *testing.T) {
 	w := newWorkspace(t, "guide")
 	w.write("train.py", countingProgram)
 	w.write("words.json", "{}")
-	const flags = " --program '/usr/bin/python3 train.py' --scheme paillier --rounds 2"
+	const flags = " --program '/usr/bin/python3 train.py' --exact --scheme paillier --rounds 2"
 	w.startTestnet(threeTables + flags)
 	w.run(exitOK, "study watch --home testnet/bern "+w.latestStudy("testnet/bern", 1))
 
@@ -158,7 +158,7 @@ func TestAProgramIsPackedAndProposed(t *testing.T) {
 	// A doubt does not hide the study that its line has given, even if that has another pack.
 	packed := filepath.Join(filepath.Base(filepath.Dir(draft[0])), packedProgramFile)
 	w.write(packed, "faults = ['A finding of another release.']\n"+w.read(packed))
-	w.run(exitOK, "study propose --home testnet/bern "+draft[0])
+	w.run(exitOK, "study propose --home testnet/bern --exact "+draft[0])
 	w.expect(w.run(exitOK, propose+" --file words.json"), "Nothing was proposed")
 }
 
@@ -173,7 +173,7 @@ func TestAProposedProgramGetsTheSpellingThatItReads(t *testing.T) {
 	w.write("bern.csv", strings.Replace(w.read("bern.csv"), "age", "Age", 1))
 	w.startTestnet(threeTables)
 
-	const propose = "study propose --home testnet/bern --program '/usr/bin/python3 train.py' --setting own=true"
+	const propose = "study propose --home testnet/bern --program '/usr/bin/python3 train.py' --exact --setting own=true"
 	for _, name := range []string{"age", "Age"} {
 		w.write("train.py", strings.Replace(countingProgram, `"age"`, strconv.Quote(name), 1))
 		w.expect(w.run(exitInput, propose), "nothing is proposed yet", "\n"+name+" ")
@@ -192,7 +192,7 @@ func TestAProposerReadsBeforeTheTrialThatItsNodeRunsNoPrograms(t *testing.T) {
 		w.write("config.toml", "name = 'bern'\n"+settings)
 
 		var out strings.Builder
-		execute(t.Context(), []string{"study", "propose", "--home", w.dir, "--program", "false"}, &out, &out)
+		execute(t.Context(), []string{"study", "propose", "--home", w.dir, "--program", "false", "--exact"}, &out, &out)
 		if strings.Contains(out.String(), "runs no programs yet") != isWarned {
 			t.Errorf("with %q, want the warning: %v\n%s", settings, isWarned, &out)
 		}

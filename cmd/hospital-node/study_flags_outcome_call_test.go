@@ -54,7 +54,7 @@ func proposalOf(t *testing.T, line, export string, earlier ...*design) (d *desig
 }
 
 func TestALineFindsItsStudyWhateverThatHasSubtracted(t *testing.T) {
-	for _, line := range []string{"--outcome y", "--outcome y --name risk"} {
+	for _, line := range []string{"--outcome y --exact", "--outcome y --exact --name risk"} {
 		with, withText, _ := proposalOf(t, line, scores(true))
 		without, withoutText, _ := proposalOf(t, line, scores(false))
 		(&workspace{t: t}).expect(with.outcomeCall().Text, "nnet(y ~ . - total, decay = 1.25,")
@@ -97,7 +97,7 @@ func TestADemoReadsAsNodesWouldWhereTheDictionaryComputesAnInput(t *testing.T) {
 		require.NoError(t, os.WriteFile(dictionary, []byte(strings.Replace(scoreDictionary, "e = {range = [0, 9]}\n", computed, 1)), 0o600))
 		own := strings.Replace(export, ",e,", ",raw,", 1)
 
-		d, printed := prepareDemo(t, writeTables(t, own, own, own)+"--outcome y --dictionary "+words.Shell(dictionary))
+		d, printed := prepareDemo(t, writeTables(t, own, own, own)+"--outcome y --exact --dictionary "+words.Shell(dictionary))
 		if d.resolved == nil {
 			t.Fatal(printed)
 		}

@@ -36,6 +36,14 @@ func combinations(lists ...[]string) (lines []string) {
 	return lines
 }
 
+// exactUnlessPrivate adds --exact to a line without --privacy.
+func exactUnlessPrivate(line string) string {
+	if strings.Contains(line, "--privacy") {
+		return line
+	}
+	return line + " --exact"
+}
+
 // callLegend has calls with their remarks, by a short hash.
 type callLegend map[string]string
 
@@ -74,7 +82,7 @@ func TestTheCallsOfOutcomeKeepTheirBytes(t *testing.T) {
 			command = sweepCommand
 		}
 
-		d, _, err := parseDesign(t, command, line)
+		d, _, err := parseDesign(t, command, exactUnlessPrivate(line))
 		if err != nil || folder.writeStudy(d, data) != nil {
 			continue
 		}
@@ -119,12 +127,16 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 
 	demo := func(line string) (*design, string, error) {
 		d, _, err := parseDesign(t, demoCommand, file+line)
-		require.NoError(t, err)
+		if err != nil {
+			return nil, "", err
+		}
 		return d, "-", d.fitQuestions(t.Context())
 	}
 	propose := func(line string) (*design, string, error) {
 		d, _, err := parseDesign(t, proposeCommand, line)
-		require.NoError(t, err)
+		if err != nil {
+			return nil, "", err
+		}
 		s, err := d.studyAt(t.Context(), &table.Mapping{File: words.SplitCommand(file)[0]})
 		if err != nil {
 			return nil, "", err
@@ -136,7 +148,9 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 	}
 	up := func(line string) (*design, string, error) {
 		d, _, err := parseDesign(t, upCommand, file+line)
-		require.NoError(t, err)
+		if err != nil {
+			return nil, "", err
+		}
 		f := &upFlags{design: *d}
 		f.Dir = t.TempDir()
 		folder, err := f.writeStudy(t.Context(), &cli.App{Stdout: io.Discard, Stderr: io.Discard})
@@ -152,7 +166,7 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 		for _, line := range combinations([]string{"--outcome " + words.Shell(spelling)}, []string{"", "--privacy 3"}) {
 			fmt.Fprintln(&out, line)
 			for i, prepare := range []func(string) (*design, string, error){demo, propose, up} {
-				if d, name, err := prepare(line); err == nil {
+				if d, name, err := prepare(exactUnlessPrivate(line)); err == nil {
 					model, _, _ := strings.Cut(d.outcomeCall().Text, ", missing") // the other test has the options
 					model = strings.Replace(model, ", revision = 3", "", 1)
 					fmt.Fprintln(&out, "   ", []string{"demo", "propose", "up"}[i], name, model)

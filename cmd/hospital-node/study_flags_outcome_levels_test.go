@@ -42,7 +42,7 @@ func resolveAmong(t *testing.T, flags string, data outcome.Data, stored ...strin
 
 func designAmong(t *testing.T, flags string, data outcome.Data, stored ...string) *design {
 	t.Helper()
-	d, _, err := parseDesign(t, proposeCommand, "--outcome y "+flags)
+	d, _, err := parseDesign(t, proposeCommand, "--outcome y --exact "+flags)
 	require.NoError(t, err)
 	d.storedQuestions = stored
 	require.NoError(t, d.resolveOutcome(data))

@@ -21,9 +21,6 @@ func TestAPrivateOutcomeSaysWhyItIsNotTheRegression(t *testing.T) {
 		want   string
 	}{
 		{want: "^$"},
-		{flags: "--test-fraction 0", want: "Because of --test-fraction, .* DP-SGD, .* incomplete patients, and predicts worse"},
-		{flags: "--rounds 9", want: "Because of --rounds, .* DP-SGD, .* holds back a third"},
-		{flags: "--rate 0.1 --decay 2", want: "Because of --rate and --decay, "},
 		{flags: "--model mlp", want: "^With a few thousand patients, .* rarely beats the regression"},
 		{barred: chur, want: "without chur, .* revision 1"},
 	} {
@@ -38,7 +35,7 @@ func TestAPrivateOutcomeSaysWhyItIsNotTheRegression(t *testing.T) {
 
 const privateSweepLine = "../../examples/dropouts/patients.csv --outcome readmitted --scheme shamir --away 0 --runs 1 "
 
-func TestAPrivateSweepKeepsDPSGDOnlyWhereItMust(t *testing.T) {
+func TestAPrivateSweepIsRefusedOnlyWhereItMust(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--privacy 3": "",
 		"--privacy 3 --drop 2@train22 --drop 3@29": "",
@@ -50,12 +47,10 @@ func TestAPrivateSweepKeepsDPSGDOnlyWhereItMust(t *testing.T) {
 		d, _, err := parseDesign(t, sweepCommand, privateSweepLine+flags)
 		require.NoError(t, err)
 		require.NoError(t, d.fitQuestions(t.Context()))
-		require.NoError(t, d.fitPrivateSweep(t.Context()))
 
-		warned := strings.Join(d.privateWarnings(), "\n")
-		keepsDPSGD := want != ""
-		if !strings.Contains(warned, want) || d.isAdaptive() == keepsDPSGD || hasRanges(d.resolved.Dictionary) != keepsDPSGD {
-			t.Errorf("%s simulates %s and warns %q, want %q", flags, d.outcomeCall().Text, warned, want)
+		err = d.checkPrivateSweep()
+		if (err != nil) != (want != "") || err != nil && !(strings.Contains(err.Error(), want) && strings.Contains(err.Error(), "--exact")) {
+			t.Errorf("%s: got %v, want %q", flags, err, want)
 		}
 	}
 }
@@ -65,15 +60,15 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 
 	sweep := func(flags string) *workspace {
 		w := &workspace{t: t, dir: t.TempDir()}
-		printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--privacy 3 --out "+w.dir+" "+flags)...)
+		printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--out "+w.dir+" "+flags)...)
 		w.expect(printed, "of which 1 may be offline")
 		return w
 	}
 
 	for _, flags := range []string{"--drop 2@train3", "--drop 2@0+2", "--fault corrupt:2@0", "--outcome age"} {
-		own, dpsgd := sweep(flags), sweep(flags+" --rounds 4")
+		own, exact := sweep(flags), sweep(flags+" --exact --rounds 4")
 		for _, file := range []string{"runs.csv", "rounds.csv", "hospitals.csv"} {
-			if got, want := strings.Fields(own.read(file))[0], strings.Fields(dpsgd.read(file))[0]; got != want {
+			if got, want := strings.Fields(own.read(file))[0], strings.Fields(exact.read(file))[0]; got != want {
 				t.Errorf("%s: %s has the columns %s, want %s", flags, file, got, want)
 			}
 		}

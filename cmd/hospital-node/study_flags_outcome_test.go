@@ -77,19 +77,18 @@ func TestOutcomeAccountsForEveryColumn(t *testing.T) {
 			"futime seems to be a time of follow-up; whether site_of_relapse is recorded", "'Surv(futime, course)'",
 			"--outcome course --without futime,site_of_relapse\n",
 		},
-		sound:                            {"~ . - futime - site_of_relapse - X - admitted,", "--without names it"},
-		sound + "--without patient_id":   {"The dot stands for Age, alk.phos and sex."},
-		sound + "--privacy 3":            {"nnet(course ~ . - futime - site_of_relapse - X - admitted, adaptive = TRUE, revision = 3)"},
-		sound + "--privacy 3 --rounds 5": {"nnet(course ~ Age + sex + alk.phos, decay = 1, rounds = 5)", "Because of --rounds"},
+		sound:                          {"~ . - futime - site_of_relapse - X - admitted,", "--without names it"},
+		sound + "--without patient_id": {"The dot stands for Age, alk.phos and sex."},
+		sound + "--privacy 3":          {"nnet(course ~ . - futime - site_of_relapse - X - admitted, adaptive = TRUE, revision = 3)"},
 		sound + `--levels 'course=["stable","relapse"]'`: {"The event is course = relapse"},
 		"--outcome 'Surv(futime, course)'":               {`--outcome 'Surv(futime, course == "relapse")' takes`, "--without site_of_relapse\n"},
 		"--outcome 'age > 60'":                           {"nnet(Age > 60 ~ .", "The dot stands for alk.phos,"},
 		"--without futim":                                {`no such column; did you mean "futime"?`},
 		"--without course":                               {"the outcome is never an input"},
 	} {
-		_, printed := prepareDemo(t, demo+flags)
+		_, printed := prepareDemo(t, exactUnlessPrivate(demo+flags))
 		(&workspace{t: t}).expect(printed, wanted...)
-		if strings.HasPrefix(flags, sound) && strings.Count(printed, "Warning") > strings.Count(flags, "--rounds") {
+		if strings.HasPrefix(flags, sound) && strings.Contains(printed, "Warning") {
 			t.Errorf("%s draws a warning:\n%s", flags, printed)
 		}
 	}
@@ -127,7 +126,7 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 		{bySite("y", func(site, row int) any { return site % 2 }), "--split site --outcome y", `refuse this study: column "y" cannot`},
 		{bySite("patient_id", func(site, row int) any { return 1000*site + row/12 }), outcome, "which row counts?"},
 	} {
-		if _, printed := prepareDemo(t, writeTables(t, c.table)+c.flags); !strings.Contains(printed, c.want) {
+		if _, printed := prepareDemo(t, writeTables(t, c.table)+"--exact "+c.flags); !strings.Contains(printed, c.want) {
 			t.Errorf("want %q in:\n%s", c.want, printed)
 		}
 	}
@@ -147,7 +146,7 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 
 // The first of these hospitals happens to have 30 patients, and hardly an event.
 func TestNoRefusalIsForetoldWhileAMadeUpHospitalCouldPropose(t *testing.T) {
-	d, printed := prepareDemo(t, "../../examples/dropouts/patients.csv --outcome readmitted --hospitals 8 --split readmitted:0.3")
+	d, printed := prepareDemo(t, "../../examples/dropouts/patients.csv --outcome readmitted --exact --hospitals 8 --split readmitted:0.3")
 	if d.proposer == 0 || strings.Contains(printed, "eal nodes") {
 		t.Errorf("hospital %d proposes, want another than the first, and no word of real nodes in:\n%s", d.proposer+1, printed)
 	}
@@ -160,7 +159,7 @@ func TestAGeneratedNameFollowsTheTypedLine(t *testing.T) {
 		require.NoError(t, err)
 		defer folder.remove()
 
-		d, _, err := parseDesign(t, proposeCommand, flags)
+		d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate(flags))
 		require.NoError(t, err)
 		require.NoError(t, folder.writeStudy(d, outcome.Data{Dictionary: folder.dictionary, IsGiven: isGiven}))
 
@@ -197,14 +196,14 @@ func TestATableAsItComesServesNewPatients(t *testing.T) {
 
 	// Both rehearsals warn before they start, and again beside their result.
 	for _, command := range []string{"demo ", "sim --away 0 --runs 1 "} {
-		if printed := w.run(exitOK, command+threeTables+" --outcome course --rounds 2"); strings.Count(printed, "target leakage") != 2 {
+		if printed := w.run(exitOK, command+threeTables+" --outcome course --exact --rounds 2"); strings.Count(printed, "target leakage") != 2 {
 			t.Errorf("want two warnings in:\n%s", printed)
 		}
 	}
 	w.expect(w.run(exitInput, "demo "+threeTables+" --ask 'nnet(course ~ Age)'"), "say which value")
 
 	w.startTestnet(threeTables)
-	const propose = `study propose --home testnet/bern --outcome 'course == "relapse"'`
+	const propose = `study propose --home testnet/bern --exact --outcome 'course == "relapse"'`
 	sendDraft := func(line string) string {
 		return regexp.MustCompile(`study propose ask-.*`).FindString(w.run(exitInput, line))
 	}

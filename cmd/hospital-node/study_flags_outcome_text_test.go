@@ -13,7 +13,7 @@ func TestThePrintedEventCanBePasted(t *testing.T) {
 		for i := range 120 {
 			text += fmt.Sprintf("%d,\"%s\"\n", 30+i%53, strings.ReplaceAll([]string{level, "tumour", "tumour"}[i%3], `"`, `""`))
 		}
-		line := writeTables(t, text) + "--hospitals 3 "
+		line := writeTables(t, text) + "--exact --hospitals 3 "
 
 		_, printed := prepareDemo(t, line+"--outcome finding")
 		flag := regexp.MustCompile(`(--outcome .*) takes the other`).FindStringSubmatch(printed)

@@ -27,7 +27,7 @@ func TestTooManyInputsGetTheAdviceWithout(t *testing.T) {
 		}
 	}
 
-	line := writeTables(t, text+"\n") + "--outcome y"
+	line := writeTables(t, text+"\n") + "--outcome y --exact"
 	_, printed := prepareDemo(t, line)
 	(&workspace{t: t}).expect(printed, "201 inputs", "--without A,B")
 	if d, printed := prepareDemo(t, line+" --without gene7"); d.resolved == nil {
@@ -48,7 +48,7 @@ func TestTheHeadersCostNoSecondRunOfAnExport(t *testing.T) {
 	w.write("rows.csv", bySite("stay", func(_, row int) any { return row % 40 }))
 	w.write("table.toml", `command = ["sh", "-c", "echo ran >>runs; cat rows.csv"]`)
 
-	_, printed := prepareDemo(t, words.Shell(filepath.Join(w.dir, "table.toml"))+" --outcome 'stay > 20'")
+	_, printed := prepareDemo(t, words.Shell(filepath.Join(w.dir, "table.toml"))+" --exact --outcome 'stay > 20'")
 	if w.expect(printed, "nnet(stay > 20 ~ ."); w.read("runs") != "ran\n" {
 		t.Errorf("the command's log is %q, want one run", w.read("runs"))
 	}
@@ -85,7 +85,7 @@ func TestAPersonDecidesWhatACellMeans(t *testing.T) {
 	w.write("testnet/bern/policy.toml", "[refuse]\nvariables = ['hiv']\n")
 
 	const propose = "study propose --home testnet/bern --outcome 'stay > 30' --without hiv"
-	drafted := w.run(exitInput, propose)
+	drafted := w.run(exitInput, propose+" --exact")
 	w.expect(drafted, "policy.toml refuses it")
 	w.run(exitOK, "data describe bern.csv --home testnet/bern --out described")
 	if drafts := w.read("ask-*/dictionary.toml") + w.read("described/dictionary.toml"); strings.Contains(drafts, "HIV") {
@@ -95,7 +95,7 @@ func TestAPersonDecidesWhatACellMeans(t *testing.T) {
 	w.run(exitOK, regexp.MustCompile(`study propose ask-.*`).FindString(drafted))
 	name := w.latestStudy("testnet/chur", 1)
 	const limit = `recode.stay = { ">30" = 31 }`
-	w.expect(w.run(exitFailed, "study approve --home testnet/chur "+name), limit, "another coding")
+	w.expect(w.run(exitFailed, "study approve --exact --home testnet/chur "+name), limit, "another coding")
 	w.expect(w.run(exitOK, "data describe chur.csv --home testnet/chur --out mapped --study "+name), limit)
 
 	w.write("chur.toml", "file = 'chur.csv'\nrecode.shock = { 1 = '0', 2 = '1' }\n"+limit)
@@ -107,7 +107,7 @@ func TestAPersonDecidesWhatACellMeans(t *testing.T) {
 		t.Errorf("the recoded file draws a warning:\n%s", printed)
 	}
 
-	w.run(exitOK, propose+" --privacy 3")
+	w.run(exitOK, propose)
 	shown := w.run(exitOK, "study show --home testnet/chur "+w.latestStudy("testnet/chur", 2))
 	w.expect(strings.Join(strings.Fields(shown), " "), `patient = "MRD No."`, "(ε) protects each row")
 }

@@ -34,7 +34,7 @@ func parseDesign(t *testing.T, command studyCommand, line string) (d *design, wa
 func effectOf(t *testing.T, d *design) string {
 	s, err := d.study()
 	require.NoError(t, err)
-	all := []any{d.kind, s, d.without, d.programCommand, d.frozen.IsLocal, d.seed}
+	all := []any{d.kind, s, d.without, d.programCommand, d.frozen.IsLocal, d.seed, d.exact}
 
 	switch d.command {
 	case proposeCommand:
@@ -97,10 +97,13 @@ func sampleFlag(row flagRow) string {
 // In each command and kind of study, each flag changes what is run, or a warning or an error names it.
 func TestNoFlagIsIgnored(t *testing.T) {
 	lines := map[studyCommand][]string{demoCommand: {""}, sweepCommand: {"--away 0"}}
-	for _, kind := range []string{"--outcome y", "--ask 'nnet(y ~ x)'", "--ask 'table(y)'", "--program train"} {
+	for _, kind := range []string{"--outcome y", "--outcome y --exact", "--ask 'nnet(y ~ x)'", "--ask 'table(y)'", "--program train"} {
 		lines[demoCommand] = append(lines[demoCommand], "a.csv "+kind)
 		lines[sweepCommand] = append(lines[sweepCommand], "a.csv --away 0 "+kind)
 		lines[upCommand] = append(lines[upCommand], "a.csv "+kind)
+		if strings.Contains(kind, "nnet") || strings.Contains(kind, "--program") {
+			kind += " --exact"
+		}
 		lines[proposeCommand] = append(lines[proposeCommand], kind)
 	}
 
@@ -109,7 +112,9 @@ func TestNoFlagIsIgnored(t *testing.T) {
 			base, _, err := parseDesign(t, command, line)
 			require.NoError(t, err)
 			for _, row := range base.rows() {
-				checkFlag(t, base, line, row)
+				if row.name != "exact" || !base.exact {
+					checkFlag(t, base, line, row)
+				}
 			}
 		}
 	}
@@ -145,7 +150,7 @@ func TestFlagsReachANetwork(t *testing.T) {
 		"--outcome 'ASA class' --model mlp":                "nnet(`ASA class`" + mlp + `, optimiser = "carried-lbfgs")`,
 		"--outcome 'Surv(t, y)' --model mlp":               "nnet(Surv(t, y)" + mlp + ", redraw = TRUE, fullest = TRUE)",
 		"--outcome y --decay 0 --rounds 5":                 `nnet(y ~ ., decay = 0, missing = "typical", simplify = TRUE, tolerant = TRUE, split = "rows", redraw = TRUE, fullest = TRUE, rounds = 5)`,
-		"--outcome y --privacy 1 --rate 0.03":              `nnet(y ~ ., decay = 1, rate = 0.03, optimiser = "adam")`,
+		"--outcome y --reveal coefficients --rate 0.03":    `nnet(y ~ ., decay = 1, rate = 0.03, optimiser = "adam")`,
 		"--outcome y --reveal answer --rate 0.5":           "nnet(y ~ ., decay = 1, rate = 0.5)",
 		"--ask 'table(y)' --ask 'nnet(y~x)' --rounds 5":    "table(y); nnet(y~x, rounds = 5)",
 		"--ask 'nnet(y ~ x, local_steps = 2)' --rate 1":    "nnet(y ~ x, local_steps = 2, rate = 1)",
@@ -154,7 +159,7 @@ func TestFlagsReachANetwork(t *testing.T) {
 		"--ask 'nnet(y ~ x, rounds = 2)' --rounds 1":       "--rounds cannot be combined with --ask: leave it out; the call of nnet sets rounds itself",
 		"a.csv --model mlp":                                "--model mlp needs the column to predict: add --outcome COLUMN",
 	} {
-		d, warnings, err := parseDesign(t, demoCommand, line)
+		d, warnings, err := parseDesign(t, demoCommand, line+" --exact")
 		got := strings.Join(append(d.calls(), warnings...), "; ")
 		if err != nil {
 			got = err.Error()
@@ -172,7 +177,7 @@ func TestEachStudyGetsANameOfItsOwn(t *testing.T) {
 
 	seen := map[string]string{}
 	for _, flags := range []string{"", "--privacy 1", "--privacy 2", "--scheme masked", "--rounds 3", "--purpose p", "--dictionary d.toml"} {
-		d, _, err := parseDesign(t, proposeCommand, "--ask 'nnet(y ~ x)' "+flags)
+		d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate("--ask 'nnet(y ~ x)' "+flags))
 		require.NoError(t, err)
 		require.NoError(t, folder.writeStudy(d, outcome.Data{}))
 

@@ -30,7 +30,7 @@ func TestAProposalOfAFolderKeepsWhatThePersonHasTyped(t *testing.T) {
 	f.write("ward/vectors.txt", "1 2\n3 4\n")
 	f.propose("--ask 'table1(age)' --dictionary dictionary.toml")
 
-	const program = "study propose --home bern --program 'sh train.sh' "
+	const program = "study propose --home bern --program 'sh train.sh' --exact "
 	for _, flags := range []string{"--folder ward", "--folder missing --reads data"} {
 		f.expect(f.run(exitInput, program+flags), "--folder needs an existing folder, and --reads")
 	}
@@ -38,7 +38,7 @@ func TestAProposalOfAFolderKeepsWhatThePersonHasTyped(t *testing.T) {
 	// Without --draft, the advised command would send what its author may only draft.
 	const line = program + "--folder ward --reads data "
 	printed := f.run(exitInput, line+"--file data/vectors.txt --again --draft")
-	f.expect(printed, "declares data/vectors.txt public", "--folder "+f.path("ward")+" --again --draft")
+	f.expect(printed, "declares data/vectors.txt public", "--folder "+f.path("ward")+" --exact --again --draft")
 
 	// Studies with and without a dictionary do not get in each other's way.
 	f.write("ward/large.raw", "")
@@ -52,7 +52,7 @@ func TestAChangedDefinitionGivesAnExactModelANewStudy(t *testing.T) {
 	t.Parallel()
 
 	f := newAgeingFederation(t)
-	const line = "--outcome readmitted --without egfr"
+	const line = "--outcome readmitted --exact --without egfr"
 	f.write("changed.toml", regexp.MustCompile(`(?m)^(age .*range = \[)\d+`).ReplaceAllString(f.read("dictionary.toml"), "${1}1"))
 	f.propose("--ask 'table1(age)' --dictionary dictionary.toml")
 	exact := f.propose(line)

@@ -40,7 +40,7 @@ func TestAProposerReadsWhatPatientsAStudyTakes(t *testing.T) {
 		{proteins(60, 10, "a", "b"), "--test-fraction 0.1", "holds out about a third"},
 		{proteins(60, 10, "a", "b"), "--test-fraction 0", ""},
 	} {
-		d, _, err := parseDesign(t, proposeCommand, "--outcome course "+c.flags)
+		d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate("--outcome course "+c.flags))
 		require.NoError(t, err)
 		_, err = d.studyAt(t.Context(), &table.Mapping{File: words.SplitCommand(writeTables(t, c.table))[0]})
 		require.NoError(t, err)
@@ -53,7 +53,7 @@ func TestAProposerReadsWhatPatientsAStudyTakes(t *testing.T) {
 
 func TestTheCallThatARehearsalAdvisesWorks(t *testing.T) {
 	demo := writeTables(t, proteins(180, 50, "stable", "stable", "relapse", "relapse", "stable")) + "--hospitals 3 "
-	_, printed := prepareDemo(t, demo+"--outcome course")
+	_, printed := prepareDemo(t, demo+"--outcome course --exact")
 	advice := regexp.MustCompile(`(--ask '[^']*') passes`).FindStringSubmatch(printed)
 	if advice == nil {
 		t.Fatalf("no call is advised in:\n%s", printed)
@@ -77,7 +77,7 @@ func TestTheWarningNamesALeakThatAnotherDetermines(t *testing.T) {
 		text += fmt.Sprintf("%d,%d,%d,%s,%d,%d\n", 30+random.IntN(50), ct, 2*ct, []string{"", "a", "", "b"}[row%4], 1+random.IntN(900), row%2)
 	}
 
-	demo := writeTables(t, text) + "--hospitals 3 --outcome died "
+	demo := writeTables(t, text) + "--hospitals 3 --exact --outcome died "
 	_, printed := prepareDemo(t, demo)
 	advice := regexp.MustCompile(`(?m)^.* --outcome died (--without \S+)$`).FindStringSubmatch(printed)
 	if advice == nil || !regexp.MustCompile(`'Surv\(futime, died\)' --without \S*cause`).MatchString(printed) {

@@ -17,11 +17,11 @@ func TestARepeatedLineOutlivesAnAddedVariable(t *testing.T) {
 	t.Parallel()
 
 	f := newAgeingFederation(t)
-	lines := []string{"--outcome readmitted --rounds 2", "--ask 'table1(sex)' --privacy 1 --name noisy"}
+	lines := []string{"--outcome readmitted --exact --rounds 2", "--ask 'table1(sex)' --privacy 1 --name noisy"}
 	if exec.Command("/usr/bin/python3", "-c", "import numpy").Run() == nil {
 		f.write("bern/config.toml", "program = '/usr/bin/python3'\n"+f.read("bern/config.toml"))
 		f.write("train.py", countingProgram)
-		lines = append(lines, "--program '/usr/bin/python3 train.py' --rounds 2")
+		lines = append(lines, "--program '/usr/bin/python3 train.py' --exact --rounds 2")
 	}
 
 	f.write("narrow.toml", regexp.MustCompile(`(?m)^bmi .*\n`).ReplaceAllString(f.read("dictionary.toml"), ""))
@@ -63,7 +63,7 @@ func TestARepeatedLineOutlivesAnImportThatChangesItsInputs(t *testing.T) {
 			}
 		}
 
-		line := "--outcome y --dictionary scores.toml --name " + export
+		line := "--outcome y --exact --dictionary scores.toml --name " + export
 		first[line] = f.propose(line)
 	}
 
@@ -104,13 +104,13 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f.checkRepeats()
 }
 
-func TestALineOfDPSGDPaysOnceAfterAStudyWithAnotherDictionary(t *testing.T) {
+func TestAPrivateLinePaysOnceAfterAStudyWithAnotherDictionary(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
 	f := newAgeingFederation(t)
 	f.propose("--ask 'table1(age)' --dictionary dictionary.toml")
-	const line = "--outcome readmitted --privacy 3 --rounds 2"
+	const line = "--outcome readmitted"
 	f.repeats = map[string]string{line: f.propose(line)}
 
 	time.Sleep(time.Second) // so that the next study is the latest
@@ -150,13 +150,13 @@ func TestASideStudyShrinksNoModel(t *testing.T) {
 
 	f.propose("--ask 'table1(age)' --dictionary dictionary.toml --name ages")
 	f.repeats = map[string]string{}
-	for _, line := range []string{"--ask 'table1(age)' --privacy 1", "--outcome readmitted --without egfr"} {
+	for _, line := range []string{"--ask 'table1(age)' --privacy 1", "--outcome readmitted --exact --without egfr"} {
 		f.repeats[line] = f.propose(line)
 	}
-	f.expect(f.run(exitOK, "study propose --home bern --outcome readmitted --without egfr"), "The dictionary is that of the study ask-")
+	f.expect(f.run(exitOK, "study propose --home bern --outcome readmitted --exact --without egfr"), "The dictionary is that of the study ask-")
 
 	// The second side study lacks even the outcome.
-	const network = "study propose --home bern --outcome readmitted --model mlp"
+	const network = "study propose --home bern --outcome readmitted --exact --model mlp"
 	for _, side := range []string{"side.toml", "sex.toml"} {
 		f.propose("--ask 'table1(sex)' --dictionary " + side)
 		f.checkRepeats()
@@ -171,7 +171,7 @@ func TestASideStudyShrinksNoModel(t *testing.T) {
 	// Nothing is lost for another outcome, for inputs that the person leaves out or that the table lacks, or by a chosen dictionary.
 	f.expect(f.run(exitOK, network+" --dictionary side.toml --draft"), "The dictionary is side.toml")
 	f.propose("--ask 'table1(readmitted)' --dictionary side.toml")
-	f.run(exitOK, "study propose --home bern --outcome sex --draft")
+	f.run(exitOK, "study propose --home bern --outcome sex --exact --draft")
 	f.run(exitOK, network+" --without age,smoker,bmi,hba1c,sodium,ejection,systolic,haemoglobin --draft")
 	f.write("bern/dictionary.toml", f.read("side.toml"))
 	f.expect(f.run(exitOK, network+" --draft"), "The dictionary is bern/dictionary.toml")

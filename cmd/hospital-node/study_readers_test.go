@@ -90,7 +90,7 @@ func TestReadersAgree(t *testing.T) {
 
 	const (
 		risk    = "--name risk --dictionary dictionary.toml --ask 'glm(readmitted ~ age, binomial)'"
-		endless = "--name risk --scheme shamir --ask 'nnet(readmitted ~ age, rounds = 1000, patience = 1000)'"
+		endless = "--name risk --exact --scheme shamir --ask 'nnet(readmitted ~ age, rounds = 1000, patience = 1000)'"
 		private = "--name noisy --privacy 1 --dictionary dictionary.toml --ask 'table1(sex)'"
 	)
 	f := newAgeingFederation(t)
@@ -215,8 +215,8 @@ func (f *ageingFederation) propose(flags string) (hash string) {
 }
 
 func (f *ageingFederation) approve(hash string) {
-	f.until("study approve --home chur "+hash, "")
-	f.until("study approve --home dresden "+hash, "")
+	f.until("study approve --exact --home chur "+hash, "")
+	f.until("study approve --exact --home dresden "+hash, "")
 }
 
 func (f *ageingFederation) conduct(flags string) (hash string) {

@@ -40,7 +40,7 @@ func TestADemoShowsAValleyAndAnotherUnit(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	w.writeValley()
-	printed := w.run(exitOK, "demo "+threeTables+" --outcome ill --model mlp --scheme shamir --out model")
+	printed := w.run(exitOK, "demo "+threeTables+" --outcome ill --exact --model mlp --scheme shamir --out model")
 	w.expect(printed, "Strongest inputs: sodium and glucose.", "At chur: Glucose is typically", "mix of patients")
 	w.expect(w.read("model/index.html"), "What the model has learned")
 	if strings.Contains(w.read("model/index.html")+w.read("model/report.json"), "typically") {
@@ -63,7 +63,7 @@ func TestLocalFiguresStandBesideTheFirstOneAndReachNoOutlet(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	w.writeValley()
-	w.startTestnet(threeTables + " --outcome ill --scheme shamir --rounds 2")
+	w.startTestnet(threeTables + " --outcome ill --exact --scheme shamir --rounds 2")
 	name := w.latestStudy("testnet/chur", 1)
 	w.run(exitOK, "study watch --home testnet/chur "+name)
 	figuresAfter(t, w.run(exitOK, "study results --home testnet/chur "+name), `AUC .*\nOnly for this hospital.*\n  Glucose is typically ([\d.]+) here`)

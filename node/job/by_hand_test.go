@@ -41,7 +41,9 @@ func TestAFileStandsForOneStudyInAHome(t *testing.T) {
 			t.Fatal("the other roster has the same defaults: the test shows nothing")
 		}
 
+		expectBegun(t, first, home, false)
 		require.NoError(t, first.Save(home))
+		expectBegun(t, first, home, true)
 		if again := find(home, 2).Study; again.Hash() != first.Study.Hash() {
 			t.Errorf("got %q, want the stored %q", again.Text(), first.Study.Text())
 		}
@@ -53,7 +55,15 @@ func TestAFileStandsForOneStudyInAHome(t *testing.T) {
 		if s := find(home, 1).Study; s.Hash() != written.Hash() {
 			t.Errorf("got %q, want the text as it was written", s.Text())
 		}
+		expectBegun(t, find(home, 1), home, true)
 	})
+}
+
+func expectBegun(t *testing.T, b *ByHand, home string, want bool) {
+	t.Helper()
+	if got, err := b.IsBegun(home); got != want || err != nil {
+		t.Errorf("the study has begun: %v, %v; want %v", got, err, want)
+	}
 }
 
 func TestARetiredMethodStopsOnlyAnUnfinishedFile(t *testing.T) {

@@ -46,7 +46,7 @@ func TestThePageSaysThatTheApprovedTableHasChanged(t *testing.T) {
 		proposal.StudyFile: []byte("name = 'ages'\ndictionary = 'd.toml'\n[analysis]\nAges = 'table1(age)'\n"),
 		"d.toml":           []byte("[variable]\nage = { range = [0, 120], step = 1 }\n"),
 	}, "L. Keller")
-	_, err := h.pages.service.Answer(t.Context(), id, service.Reply{Approve: true, Hash: id})
+	_, err := h.pages.service.Answer(t.Context(), id, service.Reply{Approve: true, Hash: id, Accept: []string{service.Exact}})
 	require.NoError(t, err)
 
 	const changed = "The approved table had 40 patients"
@@ -154,6 +154,7 @@ func TestADraftIsDecidedHere(t *testing.T) {
 	h := newHouse(t, Settings{})
 	anna := h.signIn(h.invite("Anna Weber", false))
 	draft, err := service.NewClient(h.home).Propose(t.Context(), service.Wanted{
+		Accept: []string{service.Exact},
 		Person: "Erik Muster",
 		Files:  map[string][]byte{proposal.StudyFile: []byte(strings.Replace(pilot, "pilot", "drafted", 1))},
 		Draft:  true,
@@ -203,7 +204,7 @@ func TestAPageThatWasOpenBeforeAnArchiveWasListedDoesNotApproveIt(t *testing.T) 
 	page := "/studies/" + h.study
 	h.read(page, anna)
 	approve := func() string {
-		text, err := io.ReadAll(h.ask(page, url.Values{"answer": {"yes"}}, as(anna)).Body)
+		text, err := io.ReadAll(h.ask(page, yes, as(anna)).Body)
 		require.NoError(t, err)
 		return string(text)
 	}
@@ -217,5 +218,17 @@ func TestAPageThatWasOpenBeforeAnArchiveWasListedDoesNotApproveIt(t *testing.T) 
 	configure(h.home, "'/srv/psychiatry', '/srv/ct'")
 	same(t, strings.Contains(h.read(page, anna), "/srv/ct"), true)
 	approve()
+	same(t, h.mine(), "yes")
+}
+
+func TestAnExactTrainingIsApprovedOnlyWithItsBox(t *testing.T) {
+	h := newHouse(t, Settings{})
+	anna := h.signIn(h.invite("Anna Weber", false))
+
+	path := "/studies/" + h.study
+	same(t, strings.Contains(h.read(path, anna), `name="accept" value="exact" required><span>This training has no noise.`), true)
+	h.ask(path, url.Values{"answer": {"yes"}}, as(anna))
+	same(t, h.mine(), "")
+	h.ask(path, yes, as(anna))
 	same(t, h.mine(), "yes")
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/node/service"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
@@ -35,8 +36,8 @@ func TestThePageAsksForAConsentToMergedStages(t *testing.T) {
 	same(t, strings.Contains(page, `name="accept" value="merged:stage" required`), true)
 	same(t, strings.Contains(page, "own totals</h2>"), false)
 
-	h.ask(path, url.Values{"answer": {"yes"}}, as(anna))
+	h.ask(path, yes, as(anna))
 	same(t, h.mine(), "")
-	h.ask(path, url.Values{"answer": {"yes"}, "accept": {"merged:stage"}}, as(anna))
+	h.ask(path, url.Values{"answer": {"yes"}, "accept": {service.Exact, "merged:stage"}}, as(anna))
 	same(t, h.mine(), "yes")
 }

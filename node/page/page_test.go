@@ -89,7 +89,7 @@ const pilot = "name = \"pilot\"\npurpose = \"<script>alert(1)</script>\"\ntask =
 // propose has the other hospital propose a study, and waits until it is here.
 func (h *house) propose(files map[string][]byte, person string) (id string) {
 	h.t.Helper()
-	shown, err := service.NewClient(h.proposer).Propose(h.t.Context(), service.Wanted{Person: person, Files: files})
+	shown, err := service.NewClient(h.proposer).Propose(h.t.Context(), service.Wanted{Person: person, Files: files, Accept: []string{service.Exact}})
 	require.NoError(h.t, err)
 
 	await.Until(h.t, "the study and its documents have arrived", func() bool {
@@ -165,7 +165,7 @@ func (h *house) signIn(path string) *http.Cookie {
 	return response.Cookies()[0]
 }
 
-var yes = url.Values{"answer": {"yes"}}
+var yes = url.Values{"answer": {"yes"}, "accept": {service.Exact}}
 
 // Whoever is not a person of this house at its page decides nothing, and the record has it.
 func TestNobodyElseDecides(t *testing.T) {
@@ -261,7 +261,7 @@ func TestTheRecordHasWhatWasRead(t *testing.T) {
 		t.Fatal("the form does not say what was read")
 	}
 	same(t, h.ask("/studies/"+h.study+"?since="+h.study, nil, func(r *http.Request) { r.AddCookie(rita) }).StatusCode, http.StatusOK)
-	same(t, h.ask("/studies/"+h.study, url.Values{"answer": {"yes"}, "text": {text[1]}},
+	same(t, h.ask("/studies/"+h.study, url.Values{"answer": {"yes"}, "accept": {service.Exact}, "text": {text[1]}},
 		func(r *http.Request) { r.AddCookie(anna) }).StatusCode, http.StatusSeeOther)
 	events, err := record.Read(h.home)
 	require.NoError(t, err)

@@ -37,7 +37,7 @@ func TestAnOlderMemberCostsAProposalNoDefault(t *testing.T) {
 				t.Errorf("with a member of %s the proposal is %q, want it to have %q", version, got, want)
 			}
 
-			again, err := client.Propose(t.Context(), Wanted{Files: map[string][]byte{proposal.StudyFile: written.Text()}, Ask: true})
+			again, err := client.Propose(t.Context(), Wanted{Files: map[string][]byte{proposal.StudyFile: written.Text()}, Ask: true, Accept: exactly})
 			if err != nil || !again.Known {
 				t.Errorf("asking again does not find the proposal: %v", err)
 			}

@@ -25,7 +25,7 @@ func TestApprovalNamesItsConsents(t *testing.T) {
 		name := f.propose(1, "name = \"baseline\"\nreveals = [\""+revealed+"\"]\n"+small)
 		for i := range 4 {
 			l := f.wait(i, name, proposal.Asked)
-			if l.Mine != "" || len(l.Consents) != 1 || l.Consents[0].Code != "reveals:"+revealed {
+			if l.Mine != "" || Flags(l.Consents) != " --exact --reveals "+revealed {
 				t.Fatalf("hospital %d is asked for %+v", i+1, l)
 			}
 			client := NewClient(f.Homes[i])
@@ -34,20 +34,20 @@ func TestApprovalNamesItsConsents(t *testing.T) {
 			if !strings.Contains(shown.Text, words.Name(revealed)+"'s own totals") {
 				t.Errorf("it is not shown whose totals all see:\n%s", shown.Text)
 			}
-			for _, accept := range [][]string{nil, {"reveals:nobody"}} {
+			for _, accept := range [][]string{nil, exactly, {Reveals(revealed)}, {Exact, "reveals:nobody"}} {
 				_, err := client.Answer(t.Context(), name, Reply{Approve: true, Person: "Anna Weber", Accept: accept})
 				if err == nil {
 					t.Fatalf("a yes that accepts %v is taken", accept)
 				}
 				if refused := (*ConsentError)(nil); accept == nil &&
-					(!errors.As(err, &refused) || !strings.Contains(err.Error(), "study approve baseline --reveals "+revealed)) {
+					(!errors.As(err, &refused) || !strings.Contains(err.Error(), "study approve baseline --exact --reveals "+revealed)) {
 					t.Errorf("it does not say what to type: %v", err)
 				}
 			}
 			_, err = client.Answer(t.Context(), name, Reply{
 				Approve: true,
 				Person:  "Anna Weber",
-				Accept:  []string{Reveals(revealed)},
+				Accept:  []string{Exact, Reveals(revealed)},
 			})
 			require.NoError(t, err)
 		}
@@ -116,7 +116,7 @@ func TestMistypedNameInRevealsIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 4)
 		_, err := NewClient(f.Homes[0]).Propose(t.Context(),
-			Wanted{Files: map[string][]byte{proposal.StudyFile: []byte("name = \"pilot\"\nreveals = [\"atlantis\"]\n" + small)}})
+			Wanted{Accept: exactly, Files: map[string][]byte{proposal.StudyFile: []byte("name = \"pilot\"\nreveals = [\"atlantis\"]\n" + small)}})
 		if err == nil || !strings.Contains(err.Error(), "no hospital here has this name") {
 			t.Errorf("it is proposed: %v", err)
 		}

@@ -51,13 +51,13 @@ func TestAHospitalNamesItsFolderForOneStudy(t *testing.T) {
 	}
 	approve := func(i int, hash, folder string) error {
 		f.look(i, hash, func(*Listed) bool { return true })
-		_, err := f.services[i].Answer(t.Context(), hash, Reply{Approve: true, Hash: hash, Folder: folder})
+		_, err := f.services[i].Answer(t.Context(), hash, Reply{Approve: true, Hash: hash, Folder: folder, Accept: exactly})
 		return err
 	}
 
-	_, err := f.services[0].Propose(t.Context(), Wanted{Files: files})
+	_, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 	expect(err, "--folder DIR")
-	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0], Accept: exactly})
 	require.NoError(t, err)
 	expect(approve(1, shown.Hash, ""), "--folder DIR")
 	expect(approve(1, shown.Hash, f.Homes[1]), "overlaps the node's home")
@@ -84,7 +84,7 @@ func TestAHospitalNamesItsFolderForOneStudy(t *testing.T) {
 	}
 
 	// A study of the same name and files inherits nothing.
-	again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0], Accept: exactly})
 	require.NoError(t, err)
 	expect(approve(1, again.Hash, ""), "--folder DIR")
 }
@@ -100,7 +100,7 @@ func TestAStudyWaitsForAnApprovalThatNamesTheArchive(t *testing.T) {
 	require.NoError(t, err)
 	bundle.Reads = nil
 	files["program.toml"] = bundle.Encode()
-	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files})
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 	require.NoError(t, err)
 
 	settings := "name = 'x'\nprogram = 'unix:/no/sandbox'\narchives = ['/srv/ct']\n"
@@ -114,7 +114,7 @@ func TestAStudyWaitsForAnApprovalThatNamesTheArchive(t *testing.T) {
 	_, err = f.services[0].Show(t.Context(), shown.Hash, "")
 	require.NoError(t, err)
 	for range 2 { // the second allows nothing new
-		listed, err := f.services[0].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Person: "Anna Weber"})
+		listed, err := f.services[0].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Person: "Anna Weber", Accept: exactly})
 		require.NoError(t, err)
 		if strings.Contains(listed.Now, "whole archive") {
 			t.Errorf("the approval is answered with the error that it has mended: %s", listed.Now)
@@ -137,14 +137,14 @@ func TestAStudyThatIsHeldAtItsStartGivesWayAfterAnotherHasWaited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 3)
 		files, folders := f.folderStudy()
-		shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+		shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0], Accept: exactly})
 		require.NoError(t, err)
 		for i, folder := range folders { // each loses its folder after its approval
 			f.look(i, shown.Hash, func(*Listed) bool { return true })
 			if i == 2 {
 				f.end(0) // so that the study does not start yet
 			}
-			_, err := f.services[i].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Folder: folder})
+			_, err := f.services[i].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Folder: folder, Accept: exactly})
 			require.NoError(t, err)
 			require.NoError(t, os.RemoveAll(folder))
 		}
@@ -166,7 +166,7 @@ func TestAStudyThatIsHeldAtItsStartGivesWayAfterAnotherHasWaited(t *testing.T) {
 func TestAnApprovalWalksAnArchiveOnce(t *testing.T) {
 	f := newFederation(t, 3)
 	files, folders := f.folderStudy()
-	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0], Accept: exactly})
 	require.NoError(t, err)
 	settings := fmt.Sprintf("name = 'x'\nprogram = 'unix:/no/sandbox'\narchives = [%q]\n", folders[0])
 	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], "config.toml"), []byte(settings), 0o600))
@@ -185,7 +185,7 @@ func TestAnApprovalWalksAnArchiveOnce(t *testing.T) {
 func TestAnApprovalOpensNoArchiveThatWasNotShown(t *testing.T) {
 	f := newFederation(t, 3)
 	files, folders := f.folderStudy()
-	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0], Accept: exactly})
 	require.NoError(t, err)
 	f.look(1, shown.Hash, func(*Listed) bool { return true })
 
@@ -194,7 +194,7 @@ func TestAnApprovalOpensNoArchiveThatWasNotShown(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[i], "config.toml"), []byte(settings), 0o600))
 	}
 	approve := func(i int) error {
-		_, err := f.services[i].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Folder: folders[i]})
+		_, err := f.services[i].Answer(t.Context(), shown.Hash, Reply{Approve: true, Hash: shown.Hash, Folder: folders[i], Accept: exactly})
 		return err
 	}
 	expectRefusal := func(i int, archives string) {
@@ -244,15 +244,15 @@ func TestARepeatedProposalNeverIgnoresAnotherFolder(t *testing.T) {
 	files, folders := f.folderStudy()
 	raw, cleaned, link := folders[0], folders[1], filepath.Join(t.TempDir(), "link")
 	require.NoError(t, os.Symlink(raw, link))
-	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: raw})
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: raw, Accept: exactly})
 	require.NoError(t, err)
 
 	for _, isFromFlags := range []bool{false, true} {
-		again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: link})
+		again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: link, Accept: exactly})
 		if err != nil || again.Hash != shown.Hash || again.Provenance.Changes != nil {
 			t.Fatalf("a link to the same folder gives %+v and %v, want the study", again, err)
 		}
-		_, err = f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: cleaned})
+		_, err = f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: cleaned, Accept: exactly})
 		if got := fmt.Sprint(err); !strings.Contains(got, raw+" instead of "+cleaned) || !strings.Contains(got, "study approve ecg --folder") {
 			t.Errorf("another folder gives %v, want both paths and the command", err)
 		}
@@ -271,7 +271,7 @@ func TestARepeatedProposalNeverIgnoresAnotherFolder(t *testing.T) {
 
 	require.NoError(t, os.RemoveAll(raw))
 	for _, isFromFlags := range []bool{false, true} {
-		again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: cleaned})
+		again, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Ask: isFromFlags, Folder: cleaned, Accept: exactly})
 		if err != nil || !strings.Contains(fmt.Sprint(again.Provenance.Changes), "study approve ecg --folder") {
 			t.Errorf("without the stored folder, another gives %+v and %v, want a warning", again, err)
 		}

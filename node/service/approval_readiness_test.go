@@ -19,7 +19,7 @@ func TestAnApprovalWarnsOfASandboxThatIsOff(t *testing.T) {
 		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[1], "config.toml"), []byte("name = 'x'\nprogram = '"+program+"'\n"), 0o600))
 	}
 	setProgram("unix:/no/such/socket")
-	proposed, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0]})
+	proposed, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0], Accept: exactly})
 	require.NoError(t, err)
 	f.look(1, proposed.Hash, func(*Listed) bool { return true })
 
@@ -35,7 +35,7 @@ func TestAnApprovalWarnsOfASandboxThatIsOff(t *testing.T) {
 		}
 	}
 	approve := func() {
-		_, err := f.services[1].Answer(t.Context(), proposed.Hash, Reply{Approve: true, Hash: proposed.Hash, Folder: folders[1]})
+		_, err := f.services[1].Answer(t.Context(), proposed.Hash, Reply{Approve: true, Hash: proposed.Hash, Folder: folders[1], Accept: exactly})
 		require.NoError(t, err)
 	}
 

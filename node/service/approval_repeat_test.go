@@ -53,7 +53,7 @@ func TestARepeatKeepsTheCarryOfATrainingWithAbsences(t *testing.T) {
 			}
 
 			changed := fmt.Sprintln("carry =", !carried) + networkOf("rounds = 9")
-			if _, err := e.services[0].Propose(t.Context(), Wanted{Files: filesOf("changed", changed)}); !namesIt(err) {
+			if _, err := e.services[0].Propose(t.Context(), Wanted{Files: filesOf("changed", changed), Accept: exactly}); !namesIt(err) {
 				t.Errorf("proposing the other value: %v", err)
 			}
 
@@ -62,12 +62,12 @@ func TestARepeatKeepsTheCarryOfATrainingWithAbsences(t *testing.T) {
 				e.wait(i, "unchecked", proposal.Asked)
 				shown, err := e.services[i].Show(t.Context(), "unchecked", "")
 				require.NoError(t, err)
-				if _, err := e.services[i].Answer(t.Context(), "unchecked", Reply{Approve: true}); !namesIt(err) || len(shown.Reasons) != 1 {
+				if _, err := e.services[i].Answer(t.Context(), "unchecked", Reply{Approve: true, Accept: exactly}); !namesIt(err) || len(shown.Reasons) != 1 {
 					t.Errorf("hospital %d reads %q, and approves with %v", i+1, shown.Reasons, err)
 				}
 			}
 
-			_, err := e.services[0].Propose(t.Context(), Wanted{Files: filesOf("revealing", "reveals = ['h4']\n"+changed)})
+			_, err := e.services[0].Propose(t.Context(), Wanted{Files: filesOf("revealing", "reveals = ['h4']\n"+changed), Accept: exactly})
 			require.NoError(t, err)
 		})
 	}

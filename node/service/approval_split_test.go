@@ -102,7 +102,7 @@ single_file = { file = "all.csv", hospitals = 3 }
 			require.NoError(t, err)
 
 			files := map[string][]byte{"task.toml": []byte(task), proposal.StudyFile: []byte("task = 'task.toml'\n" + c.keys)}
-			shown, err := NewClient(home).Propose(t.Context(), Wanted{Files: files})
+			shown, err := NewClient(home).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 			require.NoError(t, err)
 			if strings.Contains(strings.Join(shown.Implausible, " "), "few distinct rows") != c.warns {
 				t.Errorf("%+v: the proposer reads %q", c, shown.Implausible)

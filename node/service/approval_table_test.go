@@ -49,7 +49,7 @@ func proposeOnStages(t *testing.T, question, survived string) *federation {
 
 	text := fmt.Sprintf("name = 'pilot'\ndictionary = 'd.toml'\n[analysis]\nQ = %q\n", question)
 	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(stagedDictionary)}
-	_, err := f.services[0].Propose(t.Context(), Wanted{Files: files})
+	_, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 	require.NoError(t, err)
 	return f
 }
@@ -73,7 +73,7 @@ func TestMergedStagesNeedTheConsentOfAContradictingPartner(t *testing.T) {
 				continue
 			}
 
-			_, err = client.Answer(t.Context(), "pilot", Reply{Approve: true, Accept: []string{"merged:referred"}})
+			_, err = client.Answer(t.Context(), "pilot", Reply{Approve: true, Accept: []string{Exact, "merged:referred"}})
 			if _, isRefused := errors.AsType[*ConsentError](err); !isRefused || !strings.Contains(err.Error(), "--without referred") ||
 				!strings.Contains(err.Error(), "study approve pilot --merged stage") {
 				t.Errorf("got %v, want a refusal with both ways on", err)
@@ -81,7 +81,7 @@ func TestMergedStagesNeedTheConsentOfAContradictingPartner(t *testing.T) {
 		}
 
 		for _, i := range []int{1, 2} {
-			_, err := NewClient(f.Homes[i]).Answer(t.Context(), "pilot", Reply{Approve: true, Accept: []string{"merged:stage"}})
+			_, err := NewClient(f.Homes[i]).Answer(t.Context(), "pilot", Reply{Approve: true, Accept: []string{Exact, "merged:stage"}})
 			require.NoError(t, err)
 		}
 		f.wait(2, "pilot", proposal.Finished)
@@ -101,7 +101,7 @@ func TestAQuestionWarnsOfAnOutcomeOfYesOrNothing(t *testing.T) {
 			if got := strings.Count(shown.Text, line); got != i-1 {
 				t.Errorf("hospital %d reads the line %d times in:\n%s", i+1, got, shown.Text)
 			}
-			_, err = f.services[i].Answer(t.Context(), "pilot", Reply{Approve: true})
+			_, err = f.services[i].Answer(t.Context(), "pilot", Reply{Approve: true, Accept: exactly})
 			require.NoError(t, err)
 		}
 

@@ -215,7 +215,7 @@ func TestANameIsTakenBetweenShowAndApprove(t *testing.T) {
 			require.NoError(t, err)
 			return len(all) == 2
 		})
-		if _, err := client.Answer(t.Context(), "pilot", Reply{Approve: true}); err == nil ||
+		if _, err := client.Answer(t.Context(), "pilot", Reply{Approve: true, Accept: exactly}); err == nil ||
 			!strings.Contains(err.Error(), "there is a new study called pilot") {
 			t.Errorf("approved without reading: %v", err)
 		}
@@ -237,7 +237,7 @@ func TestStudiesOfOneName(t *testing.T) {
 			t.Fatalf("one study that is proposed twice is %d", len(all))
 		}
 		f.propose(0, "name = \"pilot\"\npurpose = \"another one\"\n"+small)
-		_, err = client.Answer(t.Context(), all[0].Hash, Reply{Approve: true})
+		_, err = client.Answer(t.Context(), all[0].Hash, Reply{Approve: true, Accept: exactly})
 		if unread := (*UnreadError)(nil); !errors.As(err, &unread) || unread.Other || unread.Study != all[0].Hash {
 			t.Errorf("approved by its hash without reading: %v", err)
 		}

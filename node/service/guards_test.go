@@ -21,7 +21,7 @@ import (
 func TestAMistypedConsentProposesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newFederation(t, 3).services[0]
-		_, err := s.Propose(t.Context(), Wanted{Files: filesOf("pilot", small), Accept: []string{Reveals("h2")}})
+		_, err := s.Propose(t.Context(), Wanted{Files: filesOf("pilot", small), Accept: []string{Exact, Reveals("h2")}})
 		expectText(t, "the refusal", fmt.Sprint(err), "does not ask you to accept")
 
 		if listed, err := s.List(t.Context()); err != nil || len(listed) > 0 {
@@ -33,8 +33,8 @@ func TestAMistypedConsentProposesNothing(t *testing.T) {
 func TestTheDraftOfAnOpenStudyStaysADraft(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 3)
-		open := f.send(Wanted{Files: filesOf("pilot", small)})
-		if draft := f.send(Wanted{Files: filesOf("pilot", small), Draft: true}); draft.State != Draft || draft.Hash == open.Hash {
+		open := f.send(Wanted{Files: filesOf("pilot", small), Accept: exactly})
+		if draft := f.send(Wanted{Files: filesOf("pilot", small), Draft: true, Accept: exactly}); draft.State != Draft || draft.Hash == open.Hash {
 			t.Errorf("got %s in the state %s, want a draft beside %s", draft.Hash, draft.State, open.Hash)
 		}
 	})
@@ -43,8 +43,8 @@ func TestTheDraftOfAnOpenStudyStaysADraft(t *testing.T) {
 func TestNoDecisionGoesToAnotherStudyThanTheOneThatWasRead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 3)
-		read := f.send(Wanted{Files: filesOf("pilot", small)})
-		other := f.send(Wanted{Files: filesOf("other", small)})
+		read := f.send(Wanted{Files: filesOf("pilot", small), Accept: exactly})
+		other := f.send(Wanted{Files: filesOf("other", small), Accept: exactly})
 		f.read(1, other.Hash)
 
 		_, err := f.services[1].Answer(t.Context(), other.Hash, Reply{Hash: read.Hash, Reason: "too wide"})
@@ -62,7 +62,7 @@ func TestARequestIsAnsweredByItsOwnStudyAlone(t *testing.T) {
 		stored := f.read(0, f.send(w).Hash).Provenance.Entry
 
 		for dictionary, want := range map[string]bool{askedDictionary: true, askedDictionary + "# corrected\n": false} {
-			r := repetition{Wanted: &Wanted{Ask: true, Files: map[string][]byte{"d.toml": []byte(dictionary), proposal.StudyFile: text}}}
+			r := repetition{Wanted: &Wanted{Ask: true, Files: map[string][]byte{"d.toml": []byte(dictionary), proposal.StudyFile: text}, Accept: exactly}}
 			r.keys.Dictionary = "d.toml"
 			if got := r.matches(stored); got != want {
 				t.Errorf("with the stored dictionary: %t, the request matches: %t", want, got)
@@ -74,7 +74,9 @@ func TestARequestIsAnsweredByItsOwnStudyAlone(t *testing.T) {
 func TestARequestWithoutANameIsRecognised(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 3)
-		request := func() Wanted { return Wanted{Ask: true, Files: map[string][]byte{proposal.StudyFile: []byte(small)}} }
+		request := func() Wanted {
+			return Wanted{Ask: true, Files: map[string][]byte{proposal.StudyFile: []byte(small)}, Accept: exactly}
+		}
 		if first, again := f.conduct(request()), f.send(request()); again.Hash != first || !again.Known {
 			t.Errorf("the repeated request gives %s, want %s", again.Hash, first)
 		}
@@ -107,7 +109,7 @@ func TestARunningStudyIsApprovedAgainOnlyWithItsOwnFolder(t *testing.T) {
 	require.NoError(t, reads.Site{}.Approve(c.dir(), granted))
 
 	for _, folder := range []string{granted, other} {
-		if _, err := c.checkReply(Reply{Approve: true, Folder: folder}, true, proposal.Running); (err == nil) != (folder == granted) {
+		if _, err := c.checkReply(Reply{Approve: true, Folder: folder, Accept: exactly}, true, proposal.Running); (err == nil) != (folder == granted) {
 			t.Errorf("%s, in place of %s, gives %v", folder, granted, err)
 		}
 	}

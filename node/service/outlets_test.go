@@ -230,7 +230,7 @@ func (c hiddenStudy) run(t *testing.T, f *federation, world int) Listed {
 	}
 	maps.DeleteFunc(files, func(name string, _ []byte) bool { return !strings.Contains(c.text, name) })
 	files[proposal.StudyFile] = fmt.Appendf(nil, "name = %q\n%s", c.name, c.text)
-	_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+	_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 	require.NoError(t, err)
 
 	participants := 4
@@ -239,7 +239,7 @@ func (c hiddenStudy) run(t *testing.T, f *federation, world int) Listed {
 	}
 	for _, i := range []int{3, 2, 1} {
 		shown := f.until(i, c.name, "is known", func(Listed) bool { return true })
-		_, err := NewClient(f.Homes[i]).Answer(t.Context(), c.name, Reply{Approve: i < participants, Hash: shown.Hash})
+		_, err := NewClient(f.Homes[i]).Answer(t.Context(), c.name, Reply{Approve: i < participants, Hash: shown.Hash, Accept: exactly})
 		require.NoError(t, err)
 		f.until(0, c.name, "has the decision", func(l Listed) bool { return l.Decisions[i].Stage != "" })
 	}

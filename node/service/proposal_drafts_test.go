@@ -26,6 +26,7 @@ func TestADraftWaitsForAPersonHere(t *testing.T) {
 				Files:  map[string][]byte{proposal.StudyFile: []byte("name = \"" + name + "\"\n" + small)},
 				Ask:    true,
 				Draft:  true,
+				Accept: exactly,
 			})
 			require.NoError(t, err)
 			return shown
@@ -61,7 +62,7 @@ func TestADraftWaitsForAPersonHere(t *testing.T) {
 		if l := f.wait(0, "never", proposal.Over); l.Ended == nil || l.Ended.By != "h1" || l.Now != "Rejected by H1: “no ethics vote”" {
 			t.Errorf("%+v, %+v", l, l.Ended)
 		}
-		if _, err := client.Answer(t.Context(), "never", Reply{Approve: true}); err == nil {
+		if _, err := client.Answer(t.Context(), "never", Reply{Approve: true, Accept: exactly}); err == nil {
 			t.Error("a draft that was rejected is approved")
 		}
 	})
@@ -73,8 +74,9 @@ func TestDraftsLeavePlaces(t *testing.T) {
 		f := newFederation(t, 3)
 		for i := range maxOpenDrafts + 1 {
 			_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{
-				Files: map[string][]byte{proposal.StudyFile: []byte("name = \"d" + strings.Repeat("x", i) + "\"\n" + small)},
-				Draft: true,
+				Files:  map[string][]byte{proposal.StudyFile: []byte("name = \"d" + strings.Repeat("x", i) + "\"\n" + small)},
+				Draft:  true,
+				Accept: exactly,
 			})
 			if (err == nil) != (i < maxOpenDrafts) {
 				t.Errorf("draft %d: %v", i+1, err)
@@ -92,9 +94,10 @@ func TestRepeatedQuestionReturnsEarlierStudy(t *testing.T) {
 		ask := func(text string, again bool) *Shown {
 			t.Helper()
 			shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{
-				Files: map[string][]byte{proposal.StudyFile: []byte(text)},
-				Ask:   true,
-				Again: again,
+				Files:  map[string][]byte{proposal.StudyFile: []byte(text)},
+				Ask:    true,
+				Again:  again,
+				Accept: exactly,
 			})
 			require.NoError(t, err)
 			return shown
@@ -132,7 +135,7 @@ func TestAWrongQuestionIsNamed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 3)
 		ask := func(question string) error {
-			_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Ask: true, Files: map[string][]byte{
+			_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Accept: exactly, Ask: true, Files: map[string][]byte{
 				proposal.StudyFile: []byte("name = \"pilot\"\ndictionary = \"d.toml\"\n[analysis]\nAges = \"" + question + "\"\n"),
 				"d.toml":           []byte("[variable]\nage = { range = [0, 120] }\n"),
 			}})
@@ -154,7 +157,7 @@ func TestNoDictionaryYet(t *testing.T) {
 		if text, err := client.Dictionary(t.Context()); err != nil || text != nil {
 			t.Errorf("%q, %v", text, err)
 		}
-		_, err := client.Propose(t.Context(), Wanted{Ask: true, Files: map[string][]byte{
+		_, err := client.Propose(t.Context(), Wanted{Accept: exactly, Ask: true, Files: map[string][]byte{
 			proposal.StudyFile: []byte("name = \"pilot\"\ndictionary = \"dictionary.toml\"\n[analysis]\nAges = \"lm(age ~ sex)\"\n"),
 		}})
 		if want := "H1 has no dictionary of its variables yet"; err == nil || !strings.Contains(err.Error(), want) {
@@ -174,7 +177,7 @@ func TestOnlyAnApprovedStudyLendsItsDictionary(t *testing.T) {
 			text := strings.Replace(askedStudy, "ages", name, 1)
 			dictionary := "# " + name + "\n" + askedDictionary
 			files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(dictionary)}
-			_, err := NewClient(f.Homes[i]).Propose(t.Context(), Wanted{Files: files, Draft: draft})
+			_, err := NewClient(f.Homes[i]).Propose(t.Context(), Wanted{Files: files, Draft: draft, Accept: exactly})
 			require.NoError(t, err)
 		}
 

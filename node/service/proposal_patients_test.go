@@ -47,15 +47,15 @@ func TestAProgramWithPatientsIsNotSent(t *testing.T) {
 		settings := "name = \"x\"\nprogram = \"python3\"\ndata = \"patients.csv\"\n"
 		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte(settings), 0o600))
 
-		_, err := s.Propose(ctx, Wanted{Files: leaky})
+		_, err := s.Propose(ctx, Wanted{Files: leaky, Accept: exactly})
 		namesTheFile("a proposal before the first snapshot", err)
 		_, err = tables.Add(ctx, home, "")
 		require.NoError(t, err)
-		_, err = s.Propose(ctx, Wanted{Files: leaky})
+		_, err = s.Propose(ctx, Wanted{Files: leaky, Accept: exactly})
 		namesTheFile("a proposal", err)
 
 		// The author of a draft must not learn whether the table has these rows.
-		shown, err := s.Propose(ctx, Wanted{Files: leaky, Draft: true})
+		shown, err := s.Propose(ctx, Wanted{Files: leaky, Draft: true, Accept: exactly})
 		require.NoError(t, err)
 		if shown.Text != "" {
 			t.Errorf("the author of a draft reads %q", shown.Text)
@@ -63,10 +63,10 @@ func TestAProgramWithPatientsIsNotSent(t *testing.T) {
 		shown, err = s.Show(ctx, "leaky", "")
 		require.NoError(t, err)
 		namesTheFile("the text of a draft", shown.Text)
-		_, err = s.Answer(ctx, "leaky", Reply{Approve: true})
+		_, err = s.Answer(ctx, "leaky", Reply{Approve: true, Accept: exactly})
 		namesTheFile("the approval of a draft", err)
 
-		shown, err = s.Propose(ctx, Wanted{Files: filesWith("invented", rows[0]+"\n1,2,3\n4,5,6\n")})
+		shown, err = s.Propose(ctx, Wanted{Files: filesWith("invented", rows[0]+"\n1,2,3\n4,5,6\n"), Accept: exactly})
 		require.NoError(t, err)
 		namesTheFile("a proposal with invented rows", shown.Text)
 		f.wait(1, "invented", proposal.Asked)

@@ -81,7 +81,7 @@ func TestAProposalGetsTheSafeQuorumEvenBesideAnOlderMember(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := federationOfFive(t, 1)
 		propose := func(text string) (*Shown, error) {
-			return NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: map[string][]byte{proposal.StudyFile: []byte(text + small)}})
+			return NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: map[string][]byte{proposal.StudyFile: []byte(text + small)}, Accept: exactly})
 		}
 
 		first, err := propose("name = \"new\"\n")
@@ -116,7 +116,7 @@ func TestColludersGetTheStrictQuorumEvenBesideAnOlderMember(t *testing.T) {
 		f := federationOfFive(t, 2)
 		expect := func(keys, want string) {
 			files := map[string][]byte{proposal.StudyFile: []byte(keys + "\ncolluders = 2\n" + small)}
-			shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+			shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 			got := fmt.Sprint(err)
 			if err == nil {
 				got = strings.Join(strings.Fields(shown.Text), " ")

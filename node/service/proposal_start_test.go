@@ -92,7 +92,7 @@ func TestAValidationOfAScalerNeedsATrainedModel(t *testing.T) {
 		{"validate = true\n", ""}:                      false,
 		{"", "scalers = [['age']]\n"}:                  false,
 	} {
-		_, err := f.services[0].Propose(t.Context(), Wanted{Files: programFiles("check", keys[0], keys[1]), Draft: true})
+		_, err := f.services[0].Propose(t.Context(), Wanted{Files: programFiles("check", keys[0], keys[1]), Draft: true, Accept: exactly})
 		if (err != nil) != isRefused || isRefused && !strings.Contains(err.Error(), "name one with start") {
 			t.Errorf("the keys %q give %v, want a refusal: %v", keys, err, isRefused)
 		}

@@ -15,7 +15,7 @@ func TestAfterAnUpgradeARequestReturnsItsStudyOrAsksForAgain(t *testing.T) {
 		}
 		request := func(text string, asks, again bool) Wanted {
 			files := map[string][]byte{proposal.StudyFile: []byte(text), "dictionary.toml": []byte(askedDictionary)}
-			return Wanted{Ask: asks, Again: again, Files: files}
+			return Wanted{Ask: asks, Again: again, Files: files, Accept: exactly}
 		}
 		expectStop := func(w Wanted, earlier string) {
 			t.Helper()

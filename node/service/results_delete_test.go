@@ -91,7 +91,7 @@ func TestDeletingSparesANamesakeAndItsDocument(t *testing.T) {
 
 		var hashes []string
 		for range 2 {
-			shown, err := f.services[0].Propose(t.Context(), Wanted{Files: map[string][]byte{
+			shown, err := f.services[0].Propose(t.Context(), Wanted{Accept: exactly, Files: map[string][]byte{
 				proposal.StudyFile:     []byte("name = \"pilot\"\n" + small + "[documents]\nVote = \"vote.pdf\"\n"),
 				proposal.DocumentsFile: proposal.ListDocuments([]proposal.Document{vote}),
 			}})

@@ -49,7 +49,7 @@ func TestOnlyItsOwnHospitalLearnsThatAModelDoesNotFit(t *testing.T) {
 			importGlucose(t, f.Homes[i], i, unit)
 			f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
 		}
-		shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+		shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 		require.NoError(t, err)
 		f.answerAll(shown.Name, 1, 2)
 

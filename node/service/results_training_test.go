@@ -58,7 +58,7 @@ func (f *federation) proposeProgramWith(folder, keys, programKeys string) (hash 
 		return "", err
 	}
 
-	shown, err := client.Propose(f.t.Context(), Wanted{Files: files})
+	shown, err := client.Propose(f.t.Context(), Wanted{Files: files, Accept: exactly})
 	if err != nil {
 		return "", err
 	}

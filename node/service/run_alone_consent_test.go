@@ -77,7 +77,7 @@ func TestOnlyAPersonsAnswerDecidesAboutALastRun(t *testing.T) {
 	f.alter(0, func(*Service) { e.postpone() })
 	expectHold("a rejection", Reply{})
 	f.alter(0, func(s *Service) { s.alone.settled[e.study.ID] = true })
-	expectHold("an approval when nothing is due", Reply{Approve: true})
+	expectHold("an approval when nothing is due", Reply{Approve: true, Accept: exactly})
 
 	for _, follows := range []bool{true, false} {
 		f.alter(0, func(s *Service) {

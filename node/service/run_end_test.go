@@ -81,7 +81,7 @@ func (f *federation) proposeWithFiles(i int, name, text string) *Shown {
 		files["program.toml"] = program.Encode()
 	}
 
-	shown, err := f.services[i].Propose(f.t.Context(), Wanted{Files: files})
+	shown, err := f.services[i].Propose(f.t.Context(), Wanted{Files: files, Accept: exactly})
 	require.NoError(f.t, err)
 	return shown
 }

@@ -227,7 +227,7 @@ func TestResultsSayWhoWasMissing(t *testing.T) {
 
 		text := "name = \"net\"\ndictionary = \"d.toml\"\ntick = \"20ms\"\n[analysis]\nQ = \"nnet(sex ~ age, hidden = c(2), rounds = 8)\"\n"
 		files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
-		_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+		_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 		require.NoError(t, err)
 		f.answerAll("net", 1, 2, 3)
 		<-gone

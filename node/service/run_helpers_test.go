@@ -53,7 +53,7 @@ func (f *federation) proposeRare(keys string) *Shown {
 	f.t.Helper()
 	text := "name = \"rare\"\ndictionary = \"d.toml\"\ntick = \"20ms\"\ntest_fraction = 0\n" + keys + "[program]\nfile = \"p.toml\"\n"
 	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary), "p.toml": []byte(rareProgram)}
-	shown, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{Files: files})
+	shown, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{Files: files, Accept: exactly})
 	require.NoError(f.t, err)
 	return shown
 }

@@ -60,7 +60,7 @@ settings = {values = %d}
 `, settings["values"])
 
 	files := map[string][]byte{proposal.StudyFile: []byte(text), "program.toml": bundle.Encode()}
-	shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+	shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 	require.NoError(t, err)
 	if !strings.Contains(shown.Text, "lattice encryption") || strings.Contains(shown.Text, "applies to steps of") {
 		t.Errorf("approvers do not read that the steps are hybrid:\n%s", shown.Text)

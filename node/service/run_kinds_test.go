@@ -196,7 +196,7 @@ func (k *kindOfStudy) proposed(t *testing.T, files map[string][]byte) string {
 	for i := range f.services {
 		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
 	}
-	_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+	_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 	require.NoError(t, err)
 	f.wait(3, k.name, proposal.Asked)
 	last := NewClient(f.Homes[3])
@@ -204,7 +204,7 @@ func (k *kindOfStudy) proposed(t *testing.T, files map[string][]byte) string {
 	require.NoError(t, err)
 	k.refuses(t, "proposed", shown.Reasons)
 	if k.refused != nil {
-		_, err := last.Answer(t.Context(), k.name, Reply{Approve: true})
+		_, err := last.Answer(t.Context(), k.name, Reply{Approve: true, Accept: exactly})
 		for _, reason := range k.refused {
 			if err == nil || !strings.Contains(err.Error(), reason) {
 				t.Errorf("a yes is refused with %v", err)

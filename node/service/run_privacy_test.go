@@ -47,6 +47,7 @@ func TestAStudyWithNoiseIsProposed(t *testing.T) {
 		if _, err = client.Answer(t.Context(), name, Reply{
 			Approve: true,
 			Hash:    shown.Hash,
+			Accept:  exactly,
 		}); err == nil || !strings.Contains(err.Error(), "used epsilon = 0.00 of 0.50, with this one it would be 1.00") {
 			t.Errorf("an approval beyond the budget: %v", err)
 		}
@@ -88,7 +89,7 @@ func TestQuestionsWithNoise(t *testing.T) {
 
 		client := NewClient(f.Homes[0])
 		asked := func(name, more string) Wanted {
-			return Wanted{Files: map[string][]byte{
+			return Wanted{Accept: exactly, Files: map[string][]byte{
 				proposal.StudyFile: []byte("name = \"" + name + "\"\ndictionary = \"d.toml\"\ntick = \"20ms\"\n" + more +
 					"[analysis]\nAge = \"table1(age)\"\n"),
 				"d.toml": []byte(askedDictionary),
@@ -227,7 +228,7 @@ func TestNoiseIsRefusedForRepeatedRows(t *testing.T) {
 
 		text := "name = \"visits\"\ndictionary = \"d.toml\"\n[privacy]\nepsilon = 1\n[analysis]\nAge = \"table1(age)\"\n"
 		files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
-		_, err = NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+		_, err = NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 		if err == nil || !strings.Contains(err.Error(), "have several") {
 			t.Error(err)
 		}

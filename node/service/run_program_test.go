@@ -40,6 +40,7 @@ func TestAProgramIsProposed(t *testing.T) {
 		Files: map[string][]byte{
 			proposal.StudyFile: []byte(text), "program.toml": bundle.Encode(),
 		},
+		Accept: exactly,
 	})
 	require.NoError(t, err)
 	if !strings.Contains(shown.Text, "train.py") || !strings.Contains(shown.Text, "could hide patients' data in the model") {
@@ -56,6 +57,7 @@ func TestAProgramIsProposed(t *testing.T) {
 	if _, err = client.Answer(t.Context(), "images", Reply{
 		Approve: true,
 		Hash:    refused.Hash,
+		Accept:  exactly,
 	}); err == nil || !strings.Contains(err.Error(), "runs no programs") {
 		t.Fatal(err)
 	}

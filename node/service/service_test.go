@@ -130,11 +130,15 @@ func (f *federation) end(i int) {
 	}
 }
 
+// exactly is the consent that most studies of these tests need, since they train without noise.
+var exactly = []string{Exact}
+
 func (f *federation) propose(i int, text string) string {
 	f.t.Helper()
 	shown, err := NewClient(f.Homes[i]).Propose(f.t.Context(), Wanted{
 		Person: "L. Keller",
 		Files:  map[string][]byte{proposal.StudyFile: []byte(text)},
+		Accept: exactly,
 	})
 	require.NoError(f.t, err)
 	f.t.Log(shown.Text)
@@ -189,7 +193,7 @@ func (f *federation) answer(i int, name string, yes bool) {
 	client := NewClient(f.Homes[i])
 	shown, err := client.Show(f.t.Context(), name, "")
 	require.NoError(f.t, err)
-	_, err = client.Answer(f.t.Context(), name, Reply{Approve: yes, Hash: shown.Hash, Reason: "a reason"})
+	_, err = client.Answer(f.t.Context(), name, Reply{Approve: yes, Hash: shown.Hash, Reason: "a reason", Accept: exactly})
 	require.NoError(f.t, err)
 }
 

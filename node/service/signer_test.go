@@ -173,7 +173,7 @@ func TestARecordedRejectionHoldsWhileTheDiskIsFull(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "recorded and holds") {
 			t.Errorf("got %v, want to be told that the rejection holds", err)
 		}
-		if _, err := f.services[2].Answer(t.Context(), name, Reply{Approve: true}); err == nil {
+		if _, err := f.services[2].Answer(t.Context(), name, Reply{Approve: true, Accept: exactly}); err == nil {
 			t.Error("the study can be approved again")
 		}
 

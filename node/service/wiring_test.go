@@ -56,7 +56,7 @@ func TestANodeCountsOnlyOnTheNoiseOfHonestMembers(t *testing.T) {
 			if c.text != task {
 				files["d.toml"] = []byte(askedDictionary)
 			}
-			_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+			_, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files, Accept: exactly})
 			require.NoError(t, err)
 			f.answerAll(c.name, 1, 2, 3, 4, 5)
 

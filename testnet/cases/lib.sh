@@ -116,6 +116,7 @@ start() {
   shift
   local before=(${BEFORE:-})
   [ -z "${ISOLATED:-}" ] || [ ! -e "/run/netns/$n" ] || before=(ip netns exec "$n" "${before[@]}")
+  [ "$HN" = "${RELEASED:-}" ] || set -- --exact "$@" # the last release lacks the flag
   "${before[@]}" "$HN" run --home "$n" --study "$n/study.toml" "$@" >>"$n.log" 2>&1 &
   PID[$n]=$!
 }
@@ -247,10 +248,10 @@ study() {
   local name=$1 n
   printf 'name = "%s"\ntask = "synthetic"\nrounds = %s\ntick = "50ms"\n' "$name" "$2" >"$name.toml"
   shift 2
-  "$HN" study propose "$name.toml" --home "$1" >/dev/null || exit 1
+  "$HN" study propose "$name.toml" --exact --home "$1" >/dev/null || exit 1
   for n in "${@:2}"; do within 30 approves "$n" "$name" || { echo "FAIL $n cannot approve $name" && exit 1; }; done
 }
-approves() { "$HN" study show "$2" --home "$1" && "$HN" study approve "$2" --home "$1"; } >/dev/null 2>&1
+approves() { "$HN" study show "$2" --home "$1" && "$HN" study approve "$2" --exact --home "$1"; } >/dev/null 2>&1
 in_round() { "$HN" study list --home "$1" | grep -q "^$2 .*Round $3"; }
 holds() { [ -s "$1/results/$2/model.json" ]; } # HOSPITAL STUDY
 

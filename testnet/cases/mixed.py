@@ -190,11 +190,16 @@ def pack(program: str) -> None:
     subprocess.run([program, *check], check=True, capture_output=True, env=ENV)
 
 
+def exact(name: str) -> list[str]:
+    """The consent to a training without noise, if the hospital's release has that flag."""
+    return ["--exact"] if "--exact" in run(name, "study", "approve", "--help") else []
+
+
 def approve(study: str, names: Iterable[str]) -> None:
     for name in names:
         until(f"{name} hears of {study}", lambda: study in studies(name))
         run(name, "study", "show", study)
-        run(name, "study", "approve", study)
+        run(name, "study", "approve", study, *exact(name))
 
 
 def finished(study: str) -> bool:

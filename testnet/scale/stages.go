@@ -161,10 +161,10 @@ func (b *benchmark) propose(ctx context.Context, name string, hidden int) error 
 	if err := errors.Join(b.write("dictionary.toml", dictionary), b.write("study.toml", study)); err != nil {
 		return err
 	}
-	if _, err := b.command(ctx, b.members[0], "study", "propose", "study.toml"); err != nil {
+	if _, err := b.command(ctx, b.members[0], "study", "propose", "study.toml", "--exact"); err != nil {
 		return err
 	}
-	return b.retryAt(ctx, b.members[1:b.nodes-1], "study", "approve", name)
+	return b.retryAt(ctx, b.members[1:b.nodes-1], "study", "approve", name, "--exact")
 }
 
 // begin gives a study its last approval. The returned function waits until the founder has finished so many rounds of its
@@ -185,7 +185,7 @@ func (b *benchmark) begin(ctx context.Context, name string) (awaitRounds func(in
 		})
 		return sizes, err
 	}
-	return awaitRounds, b.retryAt(ctx, b.members[b.nodes-1:], "study", "approve", name)
+	return awaitRounds, b.retryAt(ctx, b.members[b.nodes-1:], "study", "approve", name, "--exact")
 }
 
 // train measures the rounds between the first and the last, which include no start and no end of the study.

@@ -100,7 +100,7 @@ func TestLife(t *testing.T) {
 	write(t, folder, files)
 	f := start(t, tables...)
 	propose := func(file string) (string, error) {
-		return f.run("study", "propose", filepath.Join(folder, file), "--home", f.home("aachen"), "--as", "Dr. Erika Muster")
+		return f.run("study", "propose", filepath.Join(folder, file), "--exact", "--home", f.home("aachen"), "--as", "Dr. Erika Muster")
 	}
 	f.until("No studies yet", "study", "list", "--home", f.home("dresden"))
 	if out, err := propose("false.toml"); err == nil || !strings.Contains(out, "is not a PDF file") {
@@ -155,7 +155,7 @@ func (f *federation) cutOff(propose func(string) (string, error), anna context.C
 	}
 	for _, name := range []string{"bern", "chur", "dresden"} {
 		f.until("network +asked", "study", "list", "--home", f.home(name))
-		f.until(".", "study", "approve", "network", "--home", f.home(name))
+		f.until(".", "study", "approve", "network", "--exact", "--home", f.home(name))
 	}
 	do(f.t, anna, "sees it run", chromedp.Navigate(dresden+"/"), says("is running."), click("h2 a"), says("Who takes part"),
 		says("may reconstruct a patient's whole record"))

@@ -106,9 +106,13 @@ func (f *federation) enter(browser context.Context, home, name string) (page str
 	return link[:strings.Index(link, "/enter/")]
 }
 
-// approve is for the page on which a study waits.
-func approve() chromedp.Action {
-	return chromedp.Tasks{chromedp.Click(".button", chromedp.ByQuery), chromedp.WaitVisible("form.decide"), chromedp.Click("button[value=yes]", chromedp.ByQuery), chromedp.WaitNotPresent("form.decide")}
+// approve is for the page on which a study waits. It ticks the boxes of some consents first.
+func approve(consents ...string) chromedp.Action {
+	tasks := chromedp.Tasks{chromedp.Click(".button", chromedp.ByQuery), chromedp.WaitVisible("form.decide")}
+	for _, code := range consents {
+		tasks = append(tasks, chromedp.Click("input[name=accept][value="+code+"]", chromedp.ByQuery))
+	}
+	return append(tasks, chromedp.Click("button[value=yes]", chromedp.ByQuery), chromedp.WaitNotPresent("form.decide"))
 }
 
 // TestPage: two people who never open a terminal approve a study: one by keyboard alone, one without script.

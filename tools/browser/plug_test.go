@@ -36,8 +36,8 @@ func TestAPulledPlug(t *testing.T) {
 	anna, ben := open(t), open(t)
 	east := f.enter(anna, "east", "Anna Weber")
 	f.enter(ben, "west", "Ben Gut")
-	do(t, anna, "approves", approve())
-	do(t, ben, "approves", approve())
+	do(t, anna, "approves", approve("exact"))
+	do(t, ben, "approves", approve("exact"))
 	do(t, anna, "sees it run", chromedp.Navigate(east+"/"), says("network is running."), click("h2 a"), says("Who takes part"))
 	f.until("Round [1-9][0-9]", "study", "list", "--home", f.home("east")) // it needs all in its first rounds
 	f.must("testnet", "strike", "disconnect:south", "--dir", f.dir)

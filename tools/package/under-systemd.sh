@@ -42,12 +42,12 @@ hospital-node program check -- python3 probe.py >/dev/null
 # propose NAME SETTING [FLAG]: a study of probe.py, from root's own folder.
 propose() {
   printf 'name = "%s"\nrounds = 2\n[program]\nfile = "program.toml"\n[program.settings]\n%s\n' "$1" "$2" >"$1.toml"
-  at bern study propose "$1.toml" --quiet "${@:3}" >/dev/null
+  at bern study propose "$1.toml" --exact --quiet "${@:3}" >/dev/null
 }
 # approve NAME SETTING [FOLDER]: such a study, which all approve, each with its subfolder of FOLDER.
 approve() {
   propose "$1" "$2" ${3:+"--folder=$3/bern"}
-  for n in aachen chur; do eventually at $n study approve "$1" ${3:+"--folder=$3/$n"}; done
+  for n in aachen chur; do eventually at $n study approve "$1" --exact ${3:+"--folder=$3/$n"}; done
 }
 no_programs() { [ -z "$(systemctl list-units --no-legend --state=active,activating,deactivating 'consilium-program@*')" ]; }
 
@@ -85,7 +85,7 @@ propose early 'in_place = false' --folder /srv/exports/bern
 echo 'BindReadOnlyPaths=-/srv/archive' >>/etc/systemd/system/consilium-program@.service.d/override.conf
 systemctl daemon-reload
 for n in bern aachen chur; do echo 'archives = ["/srv/archive"]' >>"${home[$n]}/config.toml"; done
-for n in aachen chur; do eventually at $n study approve early --folder /srv/exports/$n; done
+for n in aachen chur; do eventually at $n study approve early --exact --folder /srv/exports/$n; done
 names_archive() { at bern study list early | tr -s ' \n' ' ' | grep 'whole archive /srv/archive'; }
 eventually names_archive
 ! refusal=$(at bern study approve early 2>&1) && grep -q /srv/archive <<<"$refusal" || fail "an archive that was not shown is approved"

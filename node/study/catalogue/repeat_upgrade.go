@@ -20,6 +20,7 @@ import (
 type UpgradeError struct {
 	Earlier *Entry
 	shared  string // "name", "question", "program command" or "outcome"
+	private bool   // the proposal has noise
 	retired error  // why the proposal would be refused even with Request.Again, or nil
 }
 
@@ -31,6 +32,8 @@ func (e *UpgradeError) Error() string {
 	risk := "A second study can reveal more than either does alone"
 	if e.Earlier.Study.Spec.Privacy != nil {
 		risk = "A second private study spends the budget again"
+	} else if e.private && e.Earlier.Study.Spec.TrainsExactly() {
+		risk = "That study had no noise, for which a command now says --exact. This one would be private, and spend the budget"
 	}
 	return fmt.Sprintf("nothing was proposed, because the study %s, of an earlier release, has the same %s: see `hospital-node study show "+
 		"%.12s`. %s. To propose it all the same, add --again (again=True in Python, again = TRUE in R)", e.Earlier, e.shared, e.Earlier.Hash, risk)
@@ -61,7 +64,7 @@ func (c *Catalogue) CheckUpgrade(files map[string][]byte) error {
 				return nil
 			}
 		case isOpen || e.State == proposal.Finished || e.Study.Begun():
-			found = &UpgradeError{Earlier: e, shared: subjects[shared].kind, retired: spec.Retired()}
+			found = &UpgradeError{Earlier: e, shared: subjects[shared].kind, private: spec.Privacy != nil, retired: spec.Retired()}
 		}
 	}
 	return found

@@ -40,7 +40,7 @@ losses() { cat a.log b.log c.log | grep -c '"[abc] is not connected'; }
 
 short_study() { # NAME LINE HOSPITAL...: a proposes it, and these approve it
   printf 'name = "%s"\ntask = "synthetic"\nrounds = 20\ntick = "50ms"\n%s\n' "$1" "$2" >"$1.toml"
-  "$HN" study propose "$1.toml" --home a >/dev/null 2>&1 || exit 1
+  "$HN" study propose "$1.toml" --exact --home a >/dev/null 2>&1 || exit 1
   for n in "${@:3}"; do within 30 approves $n "$1" || exit 1; done
 }
 

@@ -13,7 +13,7 @@ mkfifo log
 sleep 600 <>log & # it opens the log and reads nothing
 HELPERS+=($!)
 head -c 65536 /dev/zero >log # all that a pipe takes
-"$HN" run --home d --study d/study.toml >log 2>&1 &
+"$HN" run --home d --study d/study.toml --exact >log 2>&1 &
 PID[d]=$!
 expect "d is in the sums" yes "$(yes_no within 30 has_sums a 5 "a, b, c, d")"
 kill -HUP "${PID[d]}"

@@ -52,7 +52,7 @@ set_up(NATIVE, EMULATED)
 pack(NATIVE)
 for study, (text, result) in STUDIES.items():
     write(f"study-{study}.toml", f'name = "{study}"\npurpose = "Compare processors"\n{text}\n')
-    run(NAMES[0], "study", "propose", f"study-{study}.toml")
+    run(NAMES[0], "study", "propose", f"study-{study}.toml", "--exact")
     approve(study, NAMES[1:])
 
     files = [Path(name, "results", study, result) for name in NAMES]

@@ -6,7 +6,7 @@ import os
 import sys
 from typing import Any
 
-from mixed import NAMES, PROGRAM, approve, document, expect, failures, finished, pack, run, set_up, start, stop, studies, until, write
+from mixed import NAMES, PROGRAM, approve, document, exact, expect, failures, finished, pack, run, set_up, start, stop, studies, until, write
 
 OLD, NEW = (os.path.abspath(p) for p in sys.argv[1:3])
 OLDER, NEWER = NAMES[:2], NAMES[2:]
@@ -21,7 +21,7 @@ STUDIES = {  # a study of each kind, and its proposer
 
 def propose(study: str, text: str, by: str) -> str:
     write(f"{study}.toml", f'name = "{study}"\npurpose = "Ask as {study}"\n{text}')
-    return run(by, "study", "propose", f"{study}.toml")
+    return run(by, "study", "propose", f"{study}.toml", *exact(by))
 
 
 def names_older(text: str) -> bool:

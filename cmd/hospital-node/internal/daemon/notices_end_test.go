@@ -48,7 +48,7 @@ func TestAPowerCutAtTheEndOfTheNoticesNeedsNoPeer(t *testing.T) {
 
 		// The record has decisions about two studies that the book rightly lacks: a rejected draft, and a replaced proposal.
 		files := map[string][]byte{proposal.StudyFile: []byte("name = 'draft'\n" + training)}
-		_, err := m.client.Propose(t.Context(), service.Wanted{Files: files, Draft: true})
+		_, err := m.client.Propose(t.Context(), service.Wanted{Files: files, Draft: true, Accept: []string{service.Exact}})
 		require.NoError(t, err)
 		require.NoError(t, m.reject("draft"))
 		require.NoError(t, m.propose("replaced", training))

@@ -75,6 +75,7 @@ func (l *ledger) find(hash string) *facts {
 
 // submit proposes a study, and enters it into the federation's ledger, if there is one.
 func (m *member) submit(w service.Wanted) (*service.Shown, error) {
+	w.Accept = append(w.Accept, service.Exact)
 	shown, refusal := m.client.Propose(m.t.Context(), w)
 	if m.ledger == nil {
 		return shown, refusal

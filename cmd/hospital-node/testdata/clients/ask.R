@@ -3,7 +3,8 @@ library(consilium)
 arguments <- commandArgs(TRUE)
 asked <- jsonlite::fromJSON(arguments[2], simplifyVector = FALSE)
 fed <- federation(arguments[1])
-s <- ask(fed, asked, purpose = "Each kind, from R", wait = 300)
+stopifnot(grepl("exact = TRUE", try(ask(fed, asked, purpose = "Undecided"), silent = TRUE)))
+s <- ask(fed, asked, purpose = "Each kind, from R", exact = TRUE, wait = 300)
 stopifnot(attr(ask(fed, asked, purpose = "Each kind, from R"), "now")$hash == attr(s, "now")$hash) # no hospital is asked again
 results <- jsonlite::fromJSON(file.path(arguments[1], "results", attr(s, "now")$name, "results.json"), simplifyVector = FALSE)$answers
 

@@ -6,7 +6,13 @@ import consilium
 
 home, questions = sys.argv[1], json.loads(sys.argv[2])
 federation = consilium.Federation(home)
-study = federation.ask(questions, purpose="Each kind, from Python").wait(timeout=300)
+for choice in {}, {"privacy": 3, "exact": True}:
+    try:
+        federation.ask(questions, purpose="Undecided", **choice)
+        sys.exit(f"a network is proposed with {choice}")
+    except consilium.ConsiliumError as refusal:
+        assert refusal.kind == "input" and "--exact" in str(refusal), refusal
+study = federation.ask(questions, purpose="Each kind, from Python", exact=True).wait(timeout=300)
 assert federation.ask(questions, purpose="Each kind, from Python")._status["hash"] == study._status["hash"], "hospitals are asked again"
 with open(f"{home}/results/{study.name}/results.json", encoding="utf-8") as file:
     results = json.load(file)["answers"]
