@@ -34,7 +34,8 @@ func TestEachApproverConsentsToAnExactTraining(t *testing.T) {
 			"key":   {Files: filesOf("key", "exact = true\n"+small)},
 			"draft": {Files: filesOf("draft", "exact = true\n"+small), Accept: exactly, Draft: true},
 		} {
-			shown := f.send(w)
+			shown, err := f.services[0].Propose(t.Context(), w)
+			require.NoError(t, err)
 			approver := 0
 			if !w.Draft {
 				approver = 1
@@ -45,7 +46,7 @@ func TestEachApproverConsentsToAnExactTraining(t *testing.T) {
 			}
 
 			client := NewClient(f.Homes[approver])
-			_, err := client.Answer(t.Context(), name, Reply{Approve: true, Hash: shown.Hash})
+			_, err = client.Answer(t.Context(), name, Reply{Approve: true, Hash: shown.Hash})
 			if refusal, ok := errors.AsType[*ConsentError](err); !ok || Flags(refusal.Missing) != " --exact" {
 				t.Errorf("%s: got %v, want a refusal that names --exact", name, err)
 			}

@@ -66,7 +66,7 @@ func TestMergedStagesNeedTheConsentOfAContradictingPartner(t *testing.T) {
 			client := NewClient(f.Homes[i])
 			shown, err := client.Show(t.Context(), "pilot", "")
 			require.NoError(t, err)
-			if (len(shown.Consents) == 1) != needsConsent || len(shown.Outside().Consents) > 0 {
+			if (len(shown.Consents) == 2) != needsConsent || Flags(shown.Outside().Consents) != " --exact" {
 				t.Errorf("hospital %d is asked for %+v, and an outsider reads %+v", i+1, shown.Consents, shown.Outside().Consents)
 			}
 			if !needsConsent {

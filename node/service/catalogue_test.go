@@ -44,6 +44,7 @@ func requestOf(question, keys string) Wanted {
 func (f *federation) send(w Wanted) *Shown {
 	f.t.Helper()
 	time.Sleep(time.Second) // studies of one second are ordered by their hashes
+	w.Accept = exactly
 	shown, err := NewClient(f.Homes[0]).Propose(f.t.Context(), w)
 	require.NoError(f.t, err)
 	return shown

@@ -110,14 +110,13 @@ roster() {
 }
 
 # start NAME [FLAG...] runs its node; what it says is in NAME.log. BEFORE is put before the
-# command. On a network it runs in its own namespace.
+# command. On a network it runs in its own namespace. An empty EXACT leaves out --exact.
 start() {
   local n=$1
   shift
   local before=(${BEFORE:-})
   [ -z "${ISOLATED:-}" ] || [ ! -e "/run/netns/$n" ] || before=(ip netns exec "$n" "${before[@]}")
-  [ "$HN" = "${RELEASED:-}" ] || set -- --exact "$@" # the last release lacks the flag
-  "${before[@]}" "$HN" run --home "$n" --study "$n/study.toml" "$@" >>"$n.log" 2>&1 &
+  "${before[@]}" "$HN" run --home "$n" --study "$n/study.toml" ${EXACT---exact} "$@" >>"$n.log" 2>&1 &
   PID[$n]=$!
 }
 start_all() { for n; do start "$n"; done; }

@@ -277,11 +277,11 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 		return "", err
 	}
 
-	wanted := service.Wanted{Person: "testnet", Files: files, Accept: acceptsExact()}
+	request := wanted(files)
 	if s, err := study.Read(file); err == nil && s.ExternalReads().IsFolder() { // else the node says what is wrong
-		wanted.Folder = f.opener.folderOf(all[0].Name, s.ExternalReads().Path)
+		request.Folder = f.opener.folderOf(all[0].Name, s.ExternalReads().Path)
 	}
-	shown, err := all[0].Client().Propose(ctx, wanted)
+	shown, err := all[0].Client().Propose(ctx, request)
 	if err != nil {
 		return "", err
 	}

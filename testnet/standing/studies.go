@@ -13,10 +13,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/BurntSushi/toml"
+
 	"consilium/internal/base/words"
 	"consilium/model/outofrange"
 	"consilium/node/results"
 	"consilium/node/service"
+	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/protocol/protocoltest"
 )
@@ -65,8 +68,15 @@ func (f *Federation) Live(
 	return l.report, l.run(ctx)
 }
 
-// acceptsExact returns the consent that a testnet gives unasked. One person holds all its tables, so its sums reveal nothing to anybody.
-func acceptsExact() []string { return []string{service.Exact} }
+// wanted returns the request for a study. A testnet consents to an exact training unasked, since one person holds all its tables.
+func wanted(files map[string][]byte) service.Wanted {
+	w := service.Wanted{Person: "testnet", Files: files}
+	var keys study.Study
+	if _, err := toml.Decode(string(files[proposal.StudyFile]), &keys); err == nil && keys.TrainsExactly() { // the node reports a faulty file
+		w.Accept = []string{service.Exact}
+	}
+	return w
+}
 
 // propose submits a study at the hospital named by.
 func (f *Federation) propose(
@@ -85,7 +95,7 @@ func (f *Federation) propose(
 		started:    time.Now(),
 	}
 
-	shown, err := proposer.Client().Propose(ctx, service.Wanted{Person: "testnet", Files: files, Accept: acceptsExact()})
+	shown, err := proposer.Client().Propose(ctx, wanted(files))
 	if err != nil {
 		return nil, err
 	}
@@ -191,9 +201,9 @@ func (r *Resident) Approve(ctx context.Context, hash string) error {
 		shown, err := r.Client().Show(ctx, hash[:min(16, len(hash))], "")
 		if err == nil && shown.Mine == "" {
 			folder := r.federation.opener.folderOf(r.Name, shown.Provenance.ReadsAt)
-			reply := service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash, Folder: folder, Accept: acceptsExact()}
+			reply := service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash, Folder: folder}
 			for _, c := range shown.Consents {
-				if strings.HasPrefix(c.Code, outofrange.MergedConsent) { // a rehearsal only warns of these
+				if c.Code == service.Exact || strings.HasPrefix(c.Code, outofrange.MergedConsent) { // a rehearsal only mentions these
 					reply.Accept = append(reply.Accept, c.Code)
 				}
 			}

@@ -18,7 +18,7 @@ ROUNDS=100000
 HN=$RELEASED federation a b c d
 echo "correct horse battery staple" >phrase
 backup c
-HN=$RELEASED start_all a b c d
+EXACT= HN=$RELEASED start_all a b c d
 expect "four train" yes "$(yes_no within 30 has_sums a 3 "a, b, c, d")"
 stop a b c d
 backup b

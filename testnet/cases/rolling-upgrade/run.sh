@@ -5,6 +5,7 @@
 last_release
 
 ROUNDS=100000
+EXACT= # the last release lacks that flag, and a begun study needs no new consent
 HN=$RELEASED federation a b c d
 HN=$RELEASED start_all a b c d
 expect "four train" yes "$(yes_no within 30 has_sums a 3 "a, b, c, d")"
