@@ -60,7 +60,7 @@ func TestTheReadmesComparisonIsThatOfItsDemo(t *testing.T) {
 
 	section := readmeSection(t, "## From a table to a federation")
 	line := readmeCommand.FindStringSubmatch(section)[1]
-	table := strings.Split(sectionOf(t, "docs/outcome.md", "## The result of a demo"), "```console\n")[1]
+	table := strings.Split(sectionOf(t, "docs/outcome.md", "## The result of a demo"), "```console")[1]
 
 	w := newWorkspace(t, "dropouts")
 	w.expect(table, strings.Replace(line, "paillier", "shamir", 1))

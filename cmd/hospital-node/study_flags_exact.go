@@ -54,7 +54,7 @@ func (d *design) makeOutcomePrivate() error {
 		}
 	}
 	if needsExact != nil {
-		return fmt.Errorf("--outcome trains with differential privacy, by a method that cannot have %s: leave that out, or add --exact. %s",
+		return fmt.Errorf("--outcome trains with differential privacy, by a method that cannot have %s. %s",
 			words.And(needsExact), orExact)
 	}
 

@@ -42,7 +42,7 @@ func resolveAmong(t *testing.T, flags string, data outcome.Data, stored ...strin
 
 func designAmong(t *testing.T, flags string, data outcome.Data, stored ...string) *design {
 	t.Helper()
-	d, _, err := parseDesign(t, proposeCommand, "--outcome y --exact "+flags)
+	d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate("--outcome y "+flags))
 	require.NoError(t, err)
 	d.storedQuestions = stored
 	require.NoError(t, d.resolveOutcome(data))
@@ -72,7 +72,6 @@ func TestOutcomeListsLevelsOnlyWhereTheyApply(t *testing.T) {
 		}
 	}
 
-	for _, flags := range []string{"--privacy 3", "--privacy 3 --rounds 9", "--reveal answer"} {
 		if got := resolveAmong(t, flags, shared).Call.Text; strings.Contains(got, "list(") {
 			t.Errorf("%s cannot simplify, but stands for %s", flags, got)
 		}

@@ -45,6 +45,7 @@ func (f *federation) ask(dictionary []byte, name, more string) (*Shown, *study.S
 	parsed, err := study.Parse(text, func(string) ([]byte, error) { return dictionary, nil })
 	require.NoError(f.t, err)
 	shown, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{
+		Accept: exactly,
 		Person: "L. Keller",
 		Files:  map[string][]byte{"dictionary.toml": dictionary, proposal.StudyFile: text},
 	})
