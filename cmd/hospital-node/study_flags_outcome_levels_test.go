@@ -72,6 +72,7 @@ func TestOutcomeListsLevelsOnlyWhereTheyApply(t *testing.T) {
 		}
 	}
 
+	for _, flags := range []string{"--privacy 3", "--reveal answer"} {
 		if got := resolveAmong(t, flags, shared).Call.Text; strings.Contains(got, "list(") {
 			t.Errorf("%s cannot simplify, but stands for %s", flags, got)
 		}
