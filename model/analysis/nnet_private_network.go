@@ -52,6 +52,15 @@ func (n *PrivateNetwork) Questions() Together { return n.questions }
 // Charge returns the privacy cost of all sums together.
 func (n *PrivateNetwork) Charge() privacy.Charge { return n.training.Mechanism.Charge }
 
+// StepCost returns the ρ of the sum with a number: see [PrivateNetwork.PrivateStep]. It reports false for DP-SGD, whose sampled steps
+// are charged together.
+func (n *PrivateNetwork) StepCost(number int) (rho float64, isSeparate bool) {
+	if n.training.Adaptive == nil || n.Charge().Steps > 0 {
+		return 0, false
+	}
+	return n.Charge().Rho * n.training.Adaptive.Share(number), true
+}
+
 // Clip returns the bound on the L2 norm of one patient's gradient.
 func (n *PrivateNetwork) Clip() float64 { return n.training.Mechanism.Clip }
 

@@ -18,21 +18,21 @@ import (
 
 var another = Bill{Study: "another", Charge: privacy.Charge{Rho: 0.1}}
 
-func study(i int) Cost {
-	return Cost{Study: "readmission", Hash: fmt.Sprint(i), Rho: privacy.Rho(1, Delta)}
+func study(i int) Bill {
+	return Bill{Study: "readmission", Hash: fmt.Sprint(i), Charge: privacy.Charge{Rho: privacy.Rho(1, Delta)}}
 }
 
 // An attacker runs the same study 41 times, and then cuts a line from the record.
 func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 	home := t.TempDir()
 	for i := range 40 {
-		require.NoError(t, study(i).bill().Pay(home))
+		require.NoError(t, study(i).Pay(home))
 	}
 	spent := (*SpentError)(nil)
-	if err := study(40).bill().Pay(home); !errors.As(err, &spent) {
+	if err := study(40).Pay(home); !errors.As(err, &spent) {
 		t.Fatalf("the 41st study: %v", err)
 	}
-	if rho, err := Spent(home); err != nil || !(math.Abs(rho-40*study(0).Rho) <= 1e-12) {
+	if rho, err := Spent(home); err != nil || !(math.Abs(rho-40*study(0).Charge.Rho) <= 1e-12) {
 		t.Errorf("%v is spent, %v", rho, err)
 	}
 	file := filepath.Join(home, record.File)
@@ -42,7 +42,7 @@ func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 	for _, cut := range [][]byte{bytes.Join(lines[1:], nil), append(bytes.Join(lines[:20], nil), bytes.Join(lines[21:], nil)...),
 		bytes.Replace(data, []byte("0.03"), []byte("0.00"), 1)} {
 		require.NoError(t, os.WriteFile(file, cut, 0o600))
-		if err := study(41).bill().Pay(home); err == nil || errors.As(err, &spent) ||
+		if err := study(41).Pay(home); err == nil || errors.As(err, &spent) ||
 			!strings.Contains(err.Error(), "restore record.jsonl from a backup") {
 			t.Errorf("with a changed record: %v", err)
 		}
@@ -53,7 +53,7 @@ func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 func TestTheLastLineIsMissed(t *testing.T) {
 	home := t.TempDir()
 	for i := range 2 {
-		require.NoError(t, study(i).bill().Pay(home))
+		require.NoError(t, study(i).Pay(home))
 		dir := filepath.Join(home, "studies", fmt.Sprint(i))
 		require.NoError(t, os.MkdirAll(dir, 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), fmt.Append(nil, i, " table"), 0o600))
@@ -75,11 +75,11 @@ func TestTheLastLineIsMissed(t *testing.T) {
 func TestTheRiskAfterAStudyIncludesTheEarlierOnes(t *testing.T) {
 	home := t.TempDir()
 	for i := range 9 {
-		require.NoError(t, study(i).bill().Pay(home))
+		require.NoError(t, study(i).Pay(home))
 	}
 
 	// Ten studies have ρ = 0.306, and Φ(√(2ρ)/2) = 0.65. One alone gives 0.55.
-	got, err := Bill{Charge: privacy.Charge{Rho: study(9).Rho}}.Sentence(home)
+	got, err := Bill{Charge: privacy.Charge{Rho: study(9).Charge.Rho}}.Sentence(home)
 	if want := "65 of 100 cases after this study"; err != nil || !strings.Contains(got, want) {
 		t.Errorf("got %q and %v, want %q", got, err, want)
 	}

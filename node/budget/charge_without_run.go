@@ -20,6 +20,6 @@ func (b Bill) paidWithoutRun(home, dir string) (bool, error) {
 		return false, err
 	}
 
-	lines, err := linesOfStudy(home, b.Hash)
-	return slices.ContainsFunc(lines, func(e record.Event) bool { return e.Sums == nil }), err
+	l, err := readLedger(home)
+	return err == nil && slices.ContainsFunc(l.linesOf(b.Hash), func(e record.Event) bool { return e.Sums == nil && e.Reserved == 0 }), err
 }

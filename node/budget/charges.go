@@ -2,14 +2,12 @@ package budget
 
 import (
 	"crypto/rand"
-	"errors"
-	"io/fs"
+	"crypto/sha256"
+	"fmt"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"consilium/internal/base/durable"
-	"consilium/node/record"
 )
 
 // This file ties the folder of a study to its charges in the record.
@@ -24,44 +22,51 @@ const (
 	PaidFile = "paid" // then comes the hash of the table
 )
 
-// InRun calls pay, which charges the study whose folder is dir, and keeps the files by which [Paid] and the ledger find that charge.
-// pay gets the name of the study's run.
-func InRun(dir, hash, table string, pay func(run string) error) error {
+// inRun calls pay, which charges the study whose folder is dir, and keeps the files by which [Paid] and the ledger find that charge.
+// pay gets the ledger, and the name of the study's run on the bill's table.
+func (b Bill) inRun(home, dir string, pay func(l *ledger, run string) error) error {
 	run, err := durable.ReadFile(filepath.Join(dir, RunFile))
 	if err == nil && run == nil {
-		run = []byte(hash + " " + rand.Text())
+		run = []byte(b.Hash + " " + rand.Text())
 		err = durable.WriteFile(filepath.Join(dir, RunFile), run, 0o600)
 	}
 	if err != nil {
 		return err
 	}
 
-	if err := pay(string(run)); err != nil {
+	l, err := readLedger(home)
+	if err != nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(dir, PaidFile), []byte(hash+" "+table), 0o600)
+	digest := sha256.Sum256([]byte(string(run) + " " + b.Table))
+	if err := pay(l, fmt.Sprintf("%x", digest[:16])); err != nil {
+		return err
+	}
+
+	mark := b.Hash + " " + b.Table
+	if before, _ := durable.ReadFile(filepath.Join(dir, PaidFile)); string(before) == mark { // it is written anew after an error
+		return nil
+	}
+	return durable.WriteFile(filepath.Join(dir, PaidFile), []byte(mark), 0o600)
 }
 
-// Paid reports whether the record has a charge for the study whose folder is dir.
+// Paid reports whether the record has a charge or a reservation for the study whose folder is dir.
 func Paid(home, dir string) (bool, error) {
+	hash, err := hashIn(dir)
+	if err != nil || hash == "" {
+		return false, err
+	}
+	l, err := readLedger(home)
+	return err == nil && len(l.linesOf(hash)) > 0, err
+}
+
+// hashIn returns the hash by which the record names the study whose folder is dir, or "" if it has not come to a charge.
+func hashIn(dir string) (string, error) {
 	for _, name := range []string{RunFile, PaidFile} { // releases up to 0.4.0 wrote only the second
 		content, err := durable.ReadFile(filepath.Join(dir, name))
-		if err != nil {
-			return false, err
-		}
-		if hash, _, _ := strings.Cut(string(content), " "); hash != "" {
-			lines, err := linesOfStudy(home, hash)
-			return len(lines) > 0, err
+		if hash, _, _ := strings.Cut(string(content), " "); err != nil || hash != "" {
+			return hash, err
 		}
 	}
-	return false, nil
-}
-
-// linesOfStudy returns the record's charges for a study.
-func linesOfStudy(home, hash string) ([]record.Event, error) {
-	all, err := record.Outline(home)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	return slices.DeleteFunc(all, func(e record.Event) bool { return e.Kind != record.Cost || e.Hash != hash }), nil
+	return "", nil
 }

@@ -24,7 +24,7 @@ func TestATrainingMayTakeTheWholeBudget(t *testing.T) {
 	require.NoError(t, training(t, 0, Epsilon).Pay(home))
 
 	spent := (*SpentError)(nil)
-	err := study(1).bill().Pay(home)
+	err := study(1).Pay(home)
 	if !errors.As(err, &spent) || !strings.Contains(err.Error(), "of 8.00, with this one it would be 8.1") {
 		t.Errorf("a study after it: %v", err)
 	}
@@ -34,8 +34,8 @@ func TestBothKindsOfChargesShareTheBudget(t *testing.T) {
 	home := t.TempDir()
 	var charges []privacy.Charge
 	for i := range 10 {
-		require.NoError(t, study(i).bill().Pay(home))
-		charges = append(charges, study(i).bill().Charge)
+		require.NoError(t, study(i).Pay(home))
+		charges = append(charges, study(i).Charge)
 	}
 
 	text, err := training(t, 0, 3).Sentence(home)

@@ -13,6 +13,8 @@ type Guard interface {
 	Begin(next Attempt, restored bool) error
 	// Restrict returns the rule for a round that begins.
 	Restrict(Attempt) (Rule, error)
+	// Pay is called before this hospital deals its update in a step with [Terms.Charged]. It may be called again for that step.
+	Pay(Attempt) error
 	// Record is given the round's certified set before this hospital helps to reveal its sum. It may be called again for that round.
 	Record(Attempt, protocol.Set) error
 	// Tick is called at every tick of a round that is not optional. It reports whether Missed has something new to say.

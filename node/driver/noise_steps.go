@@ -71,10 +71,15 @@ func (n *Node) checkStepUnspent(description protocol.Hash) error {
 		"privacy budget. If that repeats, another member may have edited its state", step)
 }
 
-// spendStep marks the round's step durably. It must precede the deal.
+// spendStep pays for the round's step, and marks it durably. It must precede the deal.
 func (n *Node) spendStep() error {
 	if n.step.Charged == 0 {
 		return nil
+	}
+	if n.cfg.Guard != nil {
+		if err := n.cfg.Guard.Pay(n.attempt()); err != nil {
+			return err
+		}
 	}
 	return n.saveStepMark(stepMark{
 		Step:        n.step.Charged,

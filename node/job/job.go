@@ -68,6 +68,8 @@ type Job struct {
 	Missing  []table.Missing // variables whose missing values leave rows out
 	Patients *table.Table    // patients that the questions are about; nil for other studies
 
+	Returning int // patients whom a private study leaves out, since they may belong to an earlier cohort
+
 	// OutOfRange has sentences on the values outside the study's ranges, which Missing does not count. They stay in this hospital.
 	OutOfRange []string
 
@@ -82,6 +84,7 @@ type Job struct {
 	repeats bool              // a patient has several rows
 	owners  map[uint64]uint64 // see ownersOf
 	helpers []int             // members without patients in the study
+	charged budget.Patients   // whose budget a private study spends
 }
 
 // kind has a method for each difference between kinds of study.
@@ -277,7 +280,26 @@ func (j *Job) checkBudget() error {
 	if paid, err := budget.Paid(j.Home, j.dir()); err != nil || paid {
 		return err
 	}
-	return budget.Bill{Study: j.Study.Name, Charge: j.Study.Charge()}.Afford(j.Home)
+	return j.Bill().Afford(j.Home)
+}
+
+// Bill returns what the whole study costs this hospital's patients.
+func (j *Job) Bill() budget.Bill {
+	return budget.Bill{Study: j.Study.Name, Patients: j.charged, Charge: j.Study.Charge()}
+}
+
+// withoutReturning returns the rows that the study may use. A private one leaves out the patients who have returned from an earlier cohort.
+func (j *Job) withoutReturning(ctx context.Context, all *table.Table) (_ *table.Table, err error) {
+	if j.Study.Privacy == nil || j.Together {
+		return all, nil
+	}
+	if j.charged, err = budget.PatientsOf(ctx, j.Home, j.dir(), j.Table); err != nil {
+		return nil, err
+	}
+
+	rows := j.charged.Select(all)
+	j.Returning = all.CountPatients(nil) - rows.CountPatients(nil)
+	return rows, nil
 }
 
 // findKey finds this hospital's share of the roster's Paillier key, if the study needs one.

@@ -26,6 +26,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		Serve:     r.Serve,
 		SitOut:    r.SitOut,
 		Sums:      r.Sums,
+		Patients:  r.charged,
 		Recorded:  r.Hash,
 		TakesPart: r.TakesPart,
 	}

@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/curve"
+	"consilium/node/budget"
 	"consilium/node/health"
 	"consilium/node/results/resultdir"
 	"consilium/node/service"
@@ -25,6 +26,8 @@ type nowView struct {
 	Next     []studyLine
 	Finished []studyLine
 	Team     []studyLine // studies that the table does not fit yet, which the data team has to mend
+	Dear     []studyLine // studies that the privacy budget does not cover
+	Budget   string      // what is spent of it, and what remains
 	Ceremony []string    // how far the making of a joint key is
 	Away     string      // the members that this node cannot reach
 	Any      bool
@@ -48,6 +51,7 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 		return err
 	}
 	v := nowView{Hospital: p.ownName(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony(), Away: words.And(p.unreachable())}
+	v.Budget = p.describeBudget()
 	for i, line := range linesOf(all) {
 		l := all[i]
 		switch {
@@ -57,12 +61,14 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 				return err
 			}
 
-			// Reasons say why this hospital's table does not fit the study, so nobody can approve it yet.
-			if len(f.Reasons) > 0 {
+			switch {
+			case f.OverBudget != "":
+				v.Dear = append(v.Dear, line)
+			case len(f.Reasons) > 0:
 				v.Team = append(v.Team, line)
-				continue
+			default:
+				v.Waiting = append(v.Waiting, p.waiting(f))
 			}
-			v.Waiting = append(v.Waiting, p.waiting(f))
 		case l.State == proposal.Running:
 			f, err := p.service.Read(r.Context(), l.Hash, "")
 			if err != nil {
@@ -79,6 +85,14 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 		}
 	}
 	return p.write(w, "now", frame{Title: v.sentence(), Tab: "now", Who: who}, v)
+}
+
+func (p *Server) describeBudget() string {
+	balance, err := budget.ReadBalance(p.hospital.Home)
+	if err != nil {
+		return "It cannot be read. Your data team finds the cause with `hospital-node status`."
+	}
+	return balance.String()
 }
 
 // unreachable returns the names of the members that are not connected.

@@ -34,6 +34,7 @@ type studyView struct {
 	Patients            string
 	Provenance          catalogue.Provenance
 	Misfits             []string // what the data team has to do first
+	OverBudget          string   // why the privacy budget does not cover the study, or empty
 	Weigh               []string
 	Reveals             []revealed
 	Consents            []service.Consent // other than Reveals
@@ -106,6 +107,11 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 	return p.write(w, "study", fr, v)
 }
 
+// misfitsOf returns the reasons why a study cannot run here, apart from the privacy budget.
+func misfitsOf(f *service.Shown) []string {
+	return slices.DeleteFunc(slices.Clone(f.Reasons), func(reason string) bool { return reason == f.OverBudget })
+}
+
 // drafter names the author of a draft, who may ask questions but not propose them to the other hospitals.
 func drafter(l service.Listed) string { return cmp.Or(l.Person, "somebody who may ask") }
 
@@ -115,7 +121,7 @@ func (p *Server) view(f *service.Shown) studyView {
 	v := studyView{
 		ID: f.Hash, Hospital: own, By: words.Name(f.AskedBy), Purpose: f.Purpose, LegalBasis: strings.TrimSuffix(f.Spec.LegalBasis, "."),
 		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Spec.Brief(f.Provenance.Entry.Members()),
-		Weigh: p.weigh(f), State: f.Now, Misfits: f.Reasons, Provenance: f.Provenance,
+		Weigh: p.weigh(f), State: f.Now, Misfits: misfitsOf(f), OverBudget: f.OverBudget, Provenance: f.Provenance,
 	}
 	v.addSynopsis(f)
 
@@ -135,8 +141,11 @@ func (p *Server) view(f *service.Shown) studyView {
 		}
 		v.Documents = append(v.Documents, line)
 	}
-	if len(f.Reasons) > 0 {
+	if len(v.Misfits) > 0 {
 		v.Blocked = "Your data team has to prepare the table first. You can reject the study already."
+	}
+	if v.OverBudget != "" {
+		v.Blocked = "The privacy budget does not cover this study. You can reject it."
 	}
 	for _, c := range f.Consents {
 		if c.Code == service.Reveals(c.Hospital) {

@@ -37,6 +37,9 @@ type Event struct {
 	Epsilon  float64          `json:"epsilon,omitempty"`   // of the study's Rho so far, at the budget's δ, for people
 	Sums     []string         `json:"sums,omitempty"`      // names of the noise that Rho pays for
 	Sampled  *Sampled         `json:"sampled,omitempty"`   // what a training by DP-SGD costs beside Rho
+	Reserved float64          `json:"reserved,omitempty"`  // the ρ that a training of Hospital may pay in its steps, until it ends
+	Cohorts  []int            `json:"cohorts,omitempty"`   // of patients, whose budgets are spent; none: all so far
+	Before   string           `json:"before,omitempty"`    // SHA-256 of a table that stands for the patients before a new cohort
 	Round    *uint64          `json:"round,omitempty"`
 	Included []string         `json:"included,omitempty"` // hospitals in the sum; empty if no sum was revealed
 	Helpers  []string         `json:"helpers,omitempty"`  // members without patients who have helped to compute it
@@ -63,7 +66,7 @@ func (e Event) Clean() Event {
 	e.Time = e.Time.UTC().Truncate(time.Second)
 	for _, text := range []*string{
 		&e.Study, &e.Hash, &e.Hospital, &e.Person, &e.Purpose, &e.Answer, &e.Reason, &e.Note, &e.Shown,
-		&e.Program, &e.Settings, &e.Roster, &e.Table, &e.What, &e.Result,
+		&e.Program, &e.Settings, &e.Roster, &e.Table, &e.Before, &e.What, &e.Result,
 	} {
 		*text = Line(*text)
 	}

@@ -8,7 +8,8 @@ const (
 	Answered Kind = "answered" // by Hospital and Person: Answer, Reason, Shown; of its own yes also Table, Rows, Counts
 	Lifted   Kind = "lifted"   // a disclosure rule of this hospital or its hold on a program, What, was switched off by Person, for Reason
 	Began    Kind = "began"    // a study: Table, Rows, RowsUsed, Counts, Columns
-	Cost     Kind = "cost"     // a study with noise may begin: Rho for each patient
+	Cost     Kind = "cost"     // a study with noise has paid Rho for each patient of Cohorts, or has Reserved its cost
+	Cohort   Kind = "cohort"   // Person declared that Table has new patients: Cohorts, Before, and Counts with the new ones as Used
 	Round    Kind = "round"    // numbers left: Round, Included, What, Values, Sent
 	Ended    Kind = "ended"    // a study: Result, or the Reason why there is none
 	Missing  Kind = "missing"  // Hospital was offline; no node writes it, since each Round lists who was included
@@ -28,5 +29,5 @@ const TrainingStep = "a step of the model"
 
 var kinds = []Kind{
 	Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Removed, Page, Torn,
-	Adopted, Restored, Members,
+	Adopted, Restored, Members, Cohort,
 }

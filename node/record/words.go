@@ -26,6 +26,8 @@ func (e Event) Sentence() string {
 		return e.began()
 	case Cost:
 		return e.cost()
+	case Cohort:
+		return e.cohort()
 	case Round:
 		return e.round()
 	case Ended:
@@ -88,6 +90,9 @@ func (e Event) reveals(text string) string {
 
 func (e Event) cost() string {
 	text := fmt.Sprintf("Noise protects each patient in %s.", e.Study)
+	if e.Reserved > 0 {
+		return text + fmt.Sprintf(" It reserves rho = %.4f of this hospital's privacy budget, and pays for each step that it sends.", e.Reserved)
+	}
 	if e.Sampled != nil {
 		return text + fmt.Sprintf(" It costs epsilon = %.2f of this hospital's privacy budget.", e.Sampled.Epsilon)
 	}
@@ -95,6 +100,15 @@ func (e Event) cost() string {
 	text += fmt.Sprintf(" It costs rho = %.4f of this hospital's privacy budget.", e.Rho)
 	if e.Epsilon > 0 {
 		text += fmt.Sprintf(" So far the study has cost epsilon = %.2f.", e.Epsilon)
+	}
+	return text
+}
+
+func (e Event) cohort() string {
+	text := fmt.Sprintf("%s declared that a table has new patients%s. They have their own privacy budget.", orSomebody(e.Person),
+		prefixed(", with checksum ", e.Table))
+	if c := e.Counts; c != nil && c.Used < c.Patients {
+		text += fmt.Sprintf(" Studies with noise leave out %s who may have been in an earlier table.", words.Count(c.Patients-c.Used, "patient"))
 	}
 	return text
 }

@@ -6,6 +6,7 @@ import (
 
 	"consilium/model"
 	"consilium/node"
+	"consilium/node/budget"
 	"consilium/node/driver"
 	"consilium/node/health"
 	"consilium/node/study"
@@ -30,6 +31,8 @@ type Config struct {
 	// Sums guards against differencing: it remembers earlier sums over this hospital's table, and decides which sets of hospitals
 	// are admissible. It is nil for synthetic rows and in testnets.
 	Sums *Sums
+	// Patients says whose budget a study with differential privacy spends. The default is that of all patients of the home.
+	Patients budget.Patients
 	// Recorded is the hash under which the home's audit record knows the study. The default is the study's own hash.
 	Recorded protocol.Hash
 	// TakesPart reports whether a hospital takes part in a proposed study; the node requests nothing from those that do not. If it

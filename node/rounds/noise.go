@@ -6,7 +6,6 @@ import (
 
 	"consilium/model/analysis"
 	"consilium/model/table"
-	"consilium/node/budget"
 	"consilium/protocol"
 )
 
@@ -151,9 +150,9 @@ func (p *part) addNoise(state []byte, update protocol.Vector) error {
 	if err != nil {
 		return err
 	}
-	var sum budget.Sum
 	purpose := protocol.Digest("consilium/noise of a table/1", study[:], []byte(table))
-	if sum.Name, err = p.hospital.DrawNoise(purpose, state, update); err != nil {
+	noise, err := p.hospital.DrawNoise(purpose, state, update)
+	if err != nil {
 		return err
 	}
 
@@ -161,8 +160,14 @@ func (p *part) addNoise(state []byte, update protocol.Vector) error {
 	if err != nil {
 		return err
 	}
+	rho := 0.0
 	for _, hidden := range parts {
-		sum.Rho += hidden.Cost
+		rho += hidden.Cost
 	}
-	return p.chargeSum(sum)
+
+	bill, err := p.bill()
+	if err != nil {
+		return err
+	}
+	return bill.PaySum(p.hospital.Home, p.dir(), noise, rho)
 }

@@ -4,11 +4,13 @@ import (
 	"cmp"
 
 	"consilium/node/budget"
+	"consilium/node/driver"
 )
 
-// chargeBudget charges a training with differential privacy to the home's budget, before anything is computed. It does so once,
-// unless the study is resumed on another table. Synthetic rows and testnets cost nothing. Questions are charged for each sum (see
-// addNoise), but a restored home that resumes them cannot know which were paid, and is charged for all.
+// chargeBudget is called before anything is computed. A table's training reserves its cost, and any other training pays in full: once,
+// unless it is resumed on another table. Questions are charged for each sum (see addNoise). Synthetic rows and testnets cost nothing.
+//
+// A restored home cannot know which sums it has sent, and pays for all.
 func (p *part) chargeBudget(restored bool) error {
 	if p.Study.Privacy == nil {
 		return nil
@@ -19,37 +21,51 @@ func (p *part) chargeBudget(restored bool) error {
 	}
 
 	home := p.hospital.Home
-	if _, asks := p.Work.(NoisyQuestions); !asks {
-		return bill.PayOnce(home, p.dir()) // a training is paid for as a whole
+	_, asks := p.Work.(NoisyQuestions)
+	_, paysByStep := p.stepCost(1)
+	if restored && (asks || paysByStep) {
+		if begun, err := budget.Paid(home, p.dir()); err != nil {
+			return err
+		} else if begun {
+			return bill.Resume(home, p.dir())
+		}
 	}
-	if !restored {
+
+	switch {
+	case asks:
 		return nil
+	case paysByStep && !restored:
+		return bill.Reserve(home, p.dir(), p.hospital.Name(p.hospital.Self))
 	}
-	if begun, err := budget.Paid(home, p.dir()); err != nil || !begun { // questions that had not begun are charged sum by sum
-		return err
-	}
-	// A restored home has resumed its questions. Recall charges what the record lacks of their full cost.
-	return budget.InRun(p.dir(), bill.Hash, bill.Table, func(string) error { return bill.Recall(home) })
+	return bill.PayOnce(home, p.dir())
 }
 
-// chargeSum charges one sum of a study with questions, unless the record has paid for that very noise.
-func (p *part) chargeSum(sum budget.Sum) error {
-	fresh, err := budget.Fresh(p.hospital.Home, []budget.Sum{sum})
-	if err != nil || len(fresh) == 0 {
-		return err
+// stepCost returns the ρ of the step with a number. It reports false unless the study pays for each step.
+func (p *part) stepCost(number int) (rho float64, paysByStep bool) {
+	if w, trains := p.Work.(PrivateNetwork); trains {
+		return w.Network.StepCost(number)
+	}
+	return 0, false
+}
+
+// Pay charges a step of a table's training. A hospital that misses a step pays nothing for it, since that sum depends on its patients
+// only through earlier ones.
+func (g guard) Pay(a driver.Attempt) error {
+	number := a.Step.Charged
+	rho, paysByStep := g.stepCost(number)
+	if !paysByStep {
+		return nil
 	}
 
-	bill, err := p.bill()
+	bill, err := g.bill()
 	if err != nil {
 		return err
 	}
-	return budget.InRun(p.dir(), bill.Hash, bill.Table, func(string) error {
-		return budget.PayFor(p.hospital.Home, budget.Cost{Study: bill.Study, Hash: bill.Hash, Table: bill.Table}, fresh)
-	})
+	return bill.PayStep(g.hospital.Home, g.dir(), number, rho)
 }
 
 func (p *part) bill() (budget.Bill, error) {
 	s := p.Study
 	table, err := p.Sums.content()
-	return budget.Bill{Study: s.Name, Hash: cmp.Or(p.Recorded, s.Hash()).String(), Table: table, Charge: s.Charge()}, err
+	return budget.Bill{Study: s.Name, Hash: cmp.Or(p.Recorded, s.Hash()).String(), Table: table, Patients: p.Patients, Charge: s.Charge()}, err
 }

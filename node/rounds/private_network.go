@@ -11,7 +11,7 @@ import (
 )
 
 // PrivateNetwork is the work of a study that trains an nnet with differential privacy. The node draws the seed of each batch, adds the
-// noise, and charges the whole study when it begins.
+// noise, and charges the budget: see chargeBudget.
 type PrivateNetwork struct {
 	Network *analysis.PrivateNetwork
 	Rows    *table.Table

@@ -39,6 +39,9 @@ func describePatients(j *job.Job) string {
 		text = words.SomeRowsOf(j.Used, used, j.Rows, all) + "."
 	}
 
+	if j.Returning > 0 {
+		text += fmt.Sprintf(" It leaves out %s who may have been in an earlier table.", words.Thousands(j.Returning))
+	}
 	for _, m := range j.Missing {
 		text += fmt.Sprintf(" %s is missing for %s.", labelOf(j.Study, m.Variable), words.Thousands(m.Rows))
 	}
@@ -188,7 +191,7 @@ func describeNoise(j *job.Job) string {
 		return fmt.Sprintf("This study has epsilon = %v. Its cost so far is in this hospital's record, and counts towards the budget.",
 			j.Study.Privacy.Epsilon)
 	}
-	text, err := budget.Bill{Charge: j.Study.Charge()}.Sentence(j.Home)
+	text, err := j.Bill().Sentence(j.Home)
 	if err != nil {
 		return err.Error()
 	}

@@ -15,6 +15,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/node/study/catalogue"
@@ -99,6 +100,9 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	}
 	for _, reason := range job.Reasons(why) {
 		shown.Reasons = append(shown.Reasons, reason.Error())
+		if errors.As(reason, new(*budget.SpentError)) {
+			shown.OverBudget = reason.Error()
+		}
 	}
 
 	if j.Sums != nil {

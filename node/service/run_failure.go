@@ -63,7 +63,7 @@ func (h failureHandler) handle(study *proposal.Study, f localFailure) {
 	case errors.Is(err, analysis.ErrOutdated):
 		h.withdraw(study, err, analysis.ErrOutdated.Error())
 	case errors.As(err, &spent):
-		h.withdraw(study, err, "the privacy budget does not cover it")
+		h.withdraw(study, err, "its privacy budget does not cover it; propose a smaller epsilon, or ask for new patients or a higher budget")
 	case errors.As(err, &set) && !set.Waits(), errors.As(err, new(*repeat.CarryError)):
 		h.withdraw(study, err, "together with an earlier study it would reveal a hospital's own totals")
 	case !f.Shortage && f.Attempts > 1 && h.hasSignedSuccessor():

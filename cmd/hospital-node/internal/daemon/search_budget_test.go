@@ -50,8 +50,8 @@ func (f *facts) billOf(h *hospital) (b bill) {
 		isForgotten = isForgotten || isSummed && h.hasForgotten(at)
 	}
 
-	// Questions pay sum by sum, and may end early. A home that has forgotten some of their sums has to pay for all.
-	if paysAtOnce := f.Spec.Samples() || f.Spec.Kind() != study.Questions; b.isDue && (paysAtOnce || isForgotten) {
+	// Questions and a table's training pay sum by sum, and may end early. A home that has forgotten some of their sums has to pay for all.
+	if paysAtOnce := b.most.Steps > 0 || f.Spec.Kind() != study.Questions; b.isDue && (paysAtOnce || isForgotten) {
 		b.least = b.most
 	}
 	return b
@@ -62,7 +62,7 @@ func (a *audit) checkCharges() {
 	var paid float64
 	var steps, lines int
 	for _, e := range a.lines {
-		if e.Kind != record.Cost {
+		if e.Kind != record.Cost || e.Reserved > 0 {
 			continue
 		}
 		lines++

@@ -1,6 +1,7 @@
 package datacmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/table"
 	"consilium/node"
+	"consilium/node/budget"
 	"consilium/node/study/catalogue"
 	"consilium/node/tables"
 	"consilium/node/tables/mappings"
@@ -37,11 +39,18 @@ type dataAddReport struct {
 	Edited  bool   `json:"changed_mapping,omitempty"` // the file of the reused mapping has changed since
 
 	Folder *table.FolderSummary `json:"folder,omitempty"` // of a folder of images
+	Cohort *budget.Declaration  `json:"cohort,omitempty"` // with --new-patients
+}
+
+type dataAddFlags struct {
+	home        string
+	source      tables.Import
+	newPatients bool
+	as          string
 }
 
 func newDataAdd(a *cli.App) *cobra.Command {
-	var home string
-	var source tables.Import
+	f := &dataAddFlags{}
 	cmd := &cobra.Command{
 		Use:   "add [FILE]",
 		Short: "Import this hospital's table for future studies",
@@ -51,40 +60,68 @@ func newDataAdd(a *cli.App) *cobra.Command {
 			"table that earlier studies used, because comparing results could then reveal them.\n\n" +
 			"The columns are read by the mapping that is named, or else by the home's table.toml, or else by the\n" +
 			"mapping that was last named, as its file now stands, for as long as the columns that it reads exist.\n" +
-			"If that file is gone, the last import's copy of it is used. Later imports keep --encoding.",
+			"If that file is gone, the last import's copy of it is used. Later imports keep --encoding.\n\n" +
+			"With --new-patients the table's patients start with a whole privacy budget. This table and the\n" +
+			"earlier one need the same kind of identifier. Private studies leave out the patients who return,\n" +
+			"and if most do, nothing is imported.",
 		Example: "  hospital-node data add --home north export.csv",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
 				return cli.BadInput(fmt.Errorf("a hospital has one table: name one file"))
 			}
-			if source.IsPlain && (len(args) == 0 || strings.EqualFold(filepath.Ext(args[0]), ".toml")) {
+			if f.source.IsPlain && (len(args) == 0 || strings.EqualFold(filepath.Ext(args[0]), ".toml")) {
 				return cli.BadInput(fmt.Errorf("--plain reads a table without a mapping: name the file that has the rows"))
 			}
 			return nil
 		},
 		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
-			source.File = append(args, "")[0]
-			return addData(cmd.Context(), a, home, source)
+			f.source.File = append(args, "")[0]
+			return addData(cmd.Context(), a, f)
 		}),
 	}
-	cli.HomeFlag(cmd, &home)
-	cli.EncodingFlag(cmd, &source.Encoding)
-	cmd.Flags().BoolVar(&source.IsPlain, "plain", false, "read FILE without any mapping")
+	cli.HomeFlag(cmd, &f.home)
+	cli.EncodingFlag(cmd, &f.source.Encoding)
+	cmd.Flags().BoolVar(&f.source.IsPlain, "plain", false, "read FILE without any mapping")
+	cmd.Flags().BoolVar(&f.newPatients, "new-patients", false, "declare a new cohort, which has its own privacy budget")
+	cmd.Flags().StringVar(&f.as, "as", "", "who declares it, for the record (default: your account's name)")
 	return cmd
 }
 
-func addData(ctx context.Context, a *cli.App, home string, source tables.Import) (*dataAddReport, error) {
+// take imports the table. With --new-patients it also declares their cohort, and returns that.
+func (f *dataAddFlags) take(ctx context.Context) (added tables.Added, cohort *budget.Declaration, err error) {
+	source := f.source
+	if f.newPatients {
+		source.Admit = func(m *table.Mapping) (err error) {
+			cohort, err = budget.Admit(ctx, f.home, m)
+			return err
+		}
+	}
+	if added, err = source.Add(ctx, f.home); err != nil {
+		return added, nil, cli.BadInput(err)
+	}
+	if cohort == nil {
+		return added, nil, nil
+	}
+
+	if err := cohort.Record(added.Table.Hash, cmp.Or(f.as, cli.PersonName())); err != nil {
+		return added, nil, fmt.Errorf("the table is imported, but its patients are not declared new: %w; repeat the command", err)
+	}
+	return added, cohort, nil
+}
+
+func addData(ctx context.Context, a *cli.App, f *dataAddFlags) (*dataAddReport, error) {
+	home := f.home
 	r := &dataAddReport{}
 	last, hadTable := tables.Latest(home)
 	if hadTable { // the import may remove it
 		r.Before = tables.CountPatients(ctx, last)
 	}
 
-	added, err := source.Add(ctx, home)
+	added, cohort, err := f.take(ctx)
 	if err != nil {
-		return nil, cli.BadInput(err)
+		return nil, err
 	}
-	if other := otherSource(home, source.File); other != "" {
+	if other := otherSource(home, f.source.File); other != "" {
 		a.Progressf("The configured source is still %s: without a file, `data check` and `data add` read that one.", other)
 	}
 
@@ -93,6 +130,7 @@ func addData(ctx context.Context, a *cli.App, home string, source tables.Import)
 	r.New = added.New
 	r.Changed = added.Changes.All
 	r.Folder = added.Folder
+	r.Cohort = cohort
 	r.Reused = added.Reused
 	r.Mapping = added.Mapping.Name
 	r.Edited = added.Mapping.Changed
@@ -106,6 +144,8 @@ func addData(ctx context.Context, a *cli.App, home string, source tables.Import)
 	if encoding := added.Table.Cut.Encoding; encoding != "" {
 		a.Printf("Text without a byte order mark is read as %s, until --encoding names another encoding.\n", encoding)
 	}
+
+	printCohort(a, cohort)
 
 	studies, err := catalogue.Read(home)
 	if err != nil { // as before the first roster
@@ -132,6 +172,17 @@ func addData(ctx context.Context, a *cli.App, home string, source tables.Import)
 		}
 	}
 	return r, nil
+}
+
+// printCohort says who has a new budget. c is nil without --new-patients.
+func printCohort(a *cli.App, c *budget.Declaration) {
+	if c == nil {
+		return
+	}
+	a.Printf("Cohort %d has %s, and a privacy budget of its own.\n", c.Cohort, words.Count(c.Patients, "new patient"))
+	if c.Returning > 0 {
+		a.Printf("Private studies leave out %s who returned, or had no identifier.\n", words.Count(c.Returning, "patient"))
+	}
 }
 
 // printMapping says by which mapping a table is read.

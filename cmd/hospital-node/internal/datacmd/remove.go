@@ -35,7 +35,7 @@ func newDataRemove(a *cli.App) *cobra.Command {
 	flags := cmd.Flags()
 	cli.HomeFlag(cmd, &f.home)
 	flags.BoolVar(&f.all, "all", false, "delete every snapshot, and the working folders of programs")
-	flags.StringArrayVar(&f.abandon, "abandon", nil, "an interrupted study that was started by hand, and will never be resumed; repeatable")
+	flags.StringArrayVar(&f.abandon, "abandon", nil, "give up an interrupted study that was started by hand, and free its reserved budget; repeatable")
 	flags.StringVar(&f.as, "as", "", "who deletes them, for the record (default: your account's name)")
 	return cmd
 }

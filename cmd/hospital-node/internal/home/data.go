@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/node/budget"
 	"consilium/node/store"
 	"consilium/node/store/studyfiles"
 	"consilium/node/tables"
@@ -74,6 +75,13 @@ func RemoveData(ctx context.Context, dir string, r Removal) (*Removed, error) {
 	if err != nil {
 		return nil, err
 	}
+	for _, s := range studies {
+		if !s.proposed && slices.Contains(r.Abandon, s.name) {
+			if err := budget.Abandon(dir, s.hash, r.Person); err != nil {
+				return nil, err
+			}
+		}
+	}
 	all, err := listSnapshots(dir, studies)
 	if err != nil {
 		return nil, err
@@ -102,6 +110,9 @@ func RemoveData(ctx context.Context, dir string, r Removal) (*Removed, error) {
 
 	var errs []error
 	for _, s := range chosen {
+		// Patients must be removable from a full disk too. Without their hashes, the current table stands for them.
+		_ = budget.RememberPatients(dir, s.Table)
+
 		err := s.stored.Remove(dir, r.Person)
 		if s.Removed = err == nil; !s.Removed {
 			errs = append(errs, fmt.Errorf("remove snapshot %s: %w", s.Name(), err))

@@ -16,6 +16,7 @@ import (
 	"consilium/cmd/hospital-node/internal/membercmd"
 	"consilium/internal/base/words"
 	"consilium/node"
+	"consilium/node/budget"
 	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/node/roster/removal"
@@ -27,6 +28,8 @@ type statusReport struct {
 	node.Status
 	Members string `json:"members"` // what a new or changing federation waits for, or empty
 	Key     string `json:"key"`     // how far the making of a Paillier key is, or empty
+
+	Budget *budget.Balance `json:"budget,omitempty"` // nil if it cannot be read, and before the first roster
 }
 
 // nodeStartTimeout is how long status waits for a node that holds the home and has not written its first status, as after the founding.
@@ -37,7 +40,7 @@ func NewStatus(a *cli.App) *cobra.Command {
 	var home string
 	cmd := &cobra.Command{
 		Use:   "status",
-		Short: "Show the node's studies and connections",
+		Short: "Show the node's studies, connections and privacy budget",
 		Args:  cli.NoArgs,
 		RunE:  a.Reports(func(cmd *cobra.Command, _ []string) (any, error) { return showStatus(cmd.Context(), a, home) }),
 	}
@@ -119,6 +122,8 @@ func showStatus(ctx context.Context, a *cli.App, dir string) (*statusReport, err
 		a.Printf("connected to %s\n", cmp.Or(strings.Join(s.Connected, ", "), "nobody"))
 	}
 
+	balance := printBudget(a, dir)
+
 	key := ""
 	// Just after a change of roster, the status may still be that of the epoch before, whose members do not fit the tables.
 	if r, err := home.Roster(dir); err == nil && s.Running && r.Epoch == s.Epoch {
@@ -144,7 +149,18 @@ func showStatus(ctx context.Context, a *cli.App, dir string) (*statusReport, err
 	for _, name := range cli.SortedKeys(s.Refused) {
 		a.Printf("refused %d messages of %s\n", s.Refused[name], name)
 	}
-	return &statusReport{s, stand, key}, nil
+	return &statusReport{s, stand, key, balance}, nil
+}
+
+// printBudget prints the balance of the privacy budget and returns it, or prints why that cannot be read and returns nil.
+func printBudget(a *cli.App, dir string) *budget.Balance {
+	balance, err := budget.ReadBalance(dir)
+	if err != nil {
+		a.Printf("privacy budget: %v\n", err)
+		return nil
+	}
+	a.Printf("privacy budget: %s\n", balance)
+	return &balance
 }
 
 // memberTable lists the members of a roster, one a line, as a running node sees them.

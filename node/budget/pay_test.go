@@ -14,8 +14,7 @@ func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
 	dir := filepath.Join(home, "studies", "a")
 	expect := func(after string, want int, paid bool) {
 		t.Helper()
-		lines, err := linesOfStudy(home, bill.Hash)
-		require.NoError(t, err)
+		lines := linesOfStudy(t, home, bill.Hash)
 		found, err := Paid(home, dir)
 		require.NoError(t, err)
 		if len(lines) != want || found != paid {
@@ -24,7 +23,7 @@ func TestATrainingIsChargedOnceForEachRunAndTable(t *testing.T) {
 	}
 
 	require.NoError(t, os.MkdirAll(dir, 0o700))
-	if InRun(dir, bill.Hash, bill.Table, func(string) error { return os.ErrClosed }) == nil {
+	if bill.inRun(home, dir, func(*ledger, string) error { return os.ErrClosed }) == nil {
 		t.Fatal("the failure of a charge is not returned")
 	}
 	expect("a crash before the charge", 0, false)
@@ -64,7 +63,7 @@ func TestATrainingThatAnEarlierReleaseChargedIsNotChargedAgain(t *testing.T) {
 	require.NoError(t, os.MkdirAll(dir, 0o700))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), []byte(bill.Hash+" "+bill.Table), 0o600))
 	require.NoError(t, bill.PayOnce(home, dir))
-	if lines, err := linesOfStudy(home, bill.Hash); err != nil || len(lines) != 1 {
-		t.Errorf("the record has %d charges (%v)", len(lines), err)
+	if lines := linesOfStudy(t, home, bill.Hash); len(lines) != 1 {
+		t.Errorf("the record has %d charges", len(lines))
 	}
 }

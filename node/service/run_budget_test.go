@@ -1,0 +1,153 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+
+	"consilium/internal/test/await"
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model/privacy"
+	"consilium/node/budget"
+	"consilium/node/policy"
+	"consilium/node/record"
+	"consilium/node/study/proposal"
+	"consilium/protocol"
+)
+
+// newBudgetedFederation starts four hospitals whose budgets cover one training at ε = 3, and not two.
+func newBudgetedFederation(t *testing.T) *federation {
+	f := newFederation(t, 4)
+	for i, home := range f.Homes {
+		f.addTable(i, 200)
+		require.NoError(t, os.WriteFile(filepath.Join(home, policy.File), []byte("budget.epsilon = 3.8\n"), 0o600))
+	}
+	return f
+}
+
+// trainPrivately has all hospitals approve a table's training at ε = 3.
+func (f *federation) trainPrivately(name string) {
+	f.t.Helper()
+	text := fmt.Sprintf("name = %q\ndictionary = 'd.toml'\ntick = '20ms'\n[privacy]\nepsilon = 3\n[analysis]\n"+
+		"Q = 'nnet(old ~ age, adaptive = TRUE, revision = 3)'\n", name)
+	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
+	_, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{Files: files})
+	require.NoError(f.t, err)
+
+	for i := 1; i < 4; i++ {
+		f.wait(i, name, proposal.Asked)
+	}
+	f.answerAll(name, 1, 2, 3)
+}
+
+// paidShare waits until a hospital has nothing reserved, and returns what it has spent, as a share of one training.
+func (f *federation) paidShare(i int) float64 {
+	f.t.Helper()
+	await.Until(f.t, "nothing is reserved", func() bool {
+		balance, err := budget.ReadBalance(f.Homes[i])
+		return err == nil && balance.Holders == nil
+	})
+	spent, err := budget.Spent(f.Homes[i])
+	require.NoError(f.t, err)
+	return spent / privacy.Rho(3, budget.Delta)
+}
+
+func countCharges(home string) (charges int) {
+	events, _ := record.Outline(home) // a damaged record has none
+	for _, e := range events {
+		if e.Rho > 0 {
+			charges++
+		}
+	}
+	return charges
+}
+
+func TestAStoppedTrainingPaysOnlyForItsSums(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newBudgetedFederation(t)
+		stalled := f.stall(3, 1)
+		f.trainPrivately("first")
+		stalled()
+		if balance, err := budget.ReadBalance(f.Homes[0]); err != nil || balance.Trainings != 0 || len(balance.Holders) != 1 {
+			t.Errorf("during the training the balance is %+v: %v", balance, err)
+		}
+
+		f.end(3) // it hears of the end after a crash
+		f.answer(0, "first", false)
+		f.wait(1, "first", proposal.Over)
+		f.start(3)
+		for i := range 4 {
+			if share := f.paidShare(i); !(share > 0 && share < 0.3) {
+				t.Errorf("hospital %d has paid %v of a training for two sums", i+1, share)
+			}
+		}
+
+		f.trainPrivately("second")
+		f.wait(0, "second", proposal.Finished)
+	})
+}
+
+// The second hospital checks its record before each deal, and crashes between paying and sending. The fourth leaves in mid-training.
+func TestEachStepIsPaidOnceBeforeItLeaves(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		leave       func(f *federation, restore func())
+		least, most float64 // of the fourth hospital's share
+	}{
+		"it is away to the end": {func(f *federation, _ func()) {
+			f.end(3)
+			f.wait(0, "net", proposal.Finished)
+			f.start(3)
+		}, 0.1, 0.9},
+		"it withdraws":   {func(f *federation, _ func()) { f.answer(3, "net", false) }, 0.1, 0.9},
+		"it is restored": {func(_ *federation, restore func()) { restore() }, 1 - 1e-9, 1 + 1e-9},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newBudgetedFederation(t)
+				hasCrashed := false
+				f.hook = func(_ context.Context, round uint64, phase protocol.Phase) error {
+					if phase != protocol.Deal || round > 2 { // later rounds may repeat a step, or go on without this hospital
+						return nil
+					}
+					if got := countCharges(f.Homes[1]); got != int(round)+1 {
+						t.Errorf("before the deal of round %d the record has %d charges", round, got)
+					}
+					if round == 1 && !hasCrashed {
+						hasCrashed = true
+						return errors.New("a crash")
+					}
+					return nil
+				}
+				f.end(1)
+				f.start(1)
+
+				stalled := f.stall(3, 14)
+				f.trainPrivately("net")
+				stalled()
+				c.leave(f, f.backUp(3))
+
+				for _, i := range []int{0, 1} {
+					f.wait(i, "net", proposal.Finished)
+					if share := f.paidShare(i); !(math.Abs(share-1) <= 1e-9) {
+						t.Errorf("hospital %d has paid for %v trainings", i+1, share)
+					}
+				}
+				if share := f.paidShare(3); !hasCrashed || !(share >= c.least && share <= c.most) {
+					t.Errorf("the fourth has paid for %v trainings, want %v to %v; the second has crashed: %v", share, c.least, c.most, hasCrashed)
+				}
+			})
+		})
+	}
+}
