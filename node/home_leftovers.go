@@ -27,6 +27,7 @@ var owned = []ownedFiles{
 	{folders: "evidence", targets: []string{"*.evidence"}},
 	{folders: "tables", targets: []string{"cuts.json"}, shared: true},
 	{folders: "tables/*", targets: []string{"*"}, shared: true},
+	{folders: "cohorts", targets: []string{"*"}, shared: true},
 	{folders: "documents", targets: []string{"*.pdf"}},
 	{folders: "addresses", targets: []string{"*.json"}, shared: true},
 	{folders: "results/*", targets: resultFiles},

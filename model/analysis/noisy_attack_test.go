@@ -52,7 +52,7 @@ func TestAttacksWithNoise(t *testing.T) {
 						right++
 					}
 				}
-				// A value that changes is a patient less and another one more: twice the cost.
+				// A changed value can cost four times ρ. These attacks are held to twice, the cost of moving between two cells.
 				most := privacy.Recognised(2*cost*float64(len(a.studies))) / 100
 				t.Logf("epsilon = %v: right in %d of %d, and %.0f are promised", epsilon, right, seeds, most*seeds)
 				if !(float64(right) <= seeds*most+5*math.Sqrt(seeds*most*(1-most))) {

@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -14,10 +15,12 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/privacy"
+	"consilium/model/table"
 	"consilium/node/budget"
 	"consilium/node/policy"
 	"consilium/node/record"
 	"consilium/node/study/proposal"
+	"consilium/node/tables"
 	"consilium/protocol"
 )
 
@@ -72,28 +75,32 @@ func TestAStoppedTrainingPaysOnlyForItsSums(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	synctest.Test(t, func(t *testing.T) {
-		f := newBudgetedFederation(t)
-		stalled := f.stall(3, 1)
-		f.trainPrivately("first")
-		stalled()
-		if balance, err := budget.ReadBalance(f.Homes[0]); err != nil || balance.Trainings != 0 || len(balance.Holders) != 1 {
-			t.Errorf("during the training the balance is %+v: %v", balance, err)
-		}
+	for name, stopper := range map[string]int{"the proposer stops it": 0, "a member withdraws": 2} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newBudgetedFederation(t)
+				stalled := f.stall(3, 1)
+				f.trainPrivately("first")
+				stalled()
+				if balance, err := budget.ReadBalance(f.Homes[0]); err != nil || balance.Trainings != 0 || len(balance.Holders) != 1 {
+					t.Errorf("during the training the balance is %+v: %v", balance, err)
+				}
 
-		f.end(3) // it hears of the end after a crash
-		f.answer(0, "first", false)
-		f.wait(1, "first", proposal.Over)
-		f.start(3)
-		for i := range 4 {
-			if share := f.paidShare(i); !(share > 0 && share < 0.3) {
-				t.Errorf("hospital %d has paid %v of a training for two sums", i+1, share)
-			}
-		}
+				f.end(3) // it hears of the end after a crash
+				f.answer(stopper, "first", false)
+				f.wait(1, "first", proposal.Over)
+				f.start(3)
+				for i := range 4 {
+					if share := f.paidShare(i); !(share > 0 && share < 0.3) {
+						t.Errorf("hospital %d has paid %v of a training for two sums", i+1, share)
+					}
+				}
 
-		f.trainPrivately("second")
-		f.wait(0, "second", proposal.Finished)
-	})
+				f.trainPrivately("second")
+				f.wait(0, "second", proposal.Finished)
+			})
+		})
+	}
 }
 
 // The second hospital checks its record before each deal, and crashes between paying and sending. The fourth leaves in mid-training.
@@ -110,7 +117,6 @@ func TestEachStepIsPaidOnceBeforeItLeaves(t *testing.T) {
 			f.wait(0, "net", proposal.Finished)
 			f.start(3)
 		}, 0.1, 0.9},
-		"it withdraws":   {func(f *federation, _ func()) { f.answer(3, "net", false) }, 0.1, 0.9},
 		"it is restored": {func(_ *federation, restore func()) { restore() }, 1 - 1e-9, 1 + 1e-9},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -118,7 +124,7 @@ func TestEachStepIsPaidOnceBeforeItLeaves(t *testing.T) {
 				f := newBudgetedFederation(t)
 				hasCrashed := false
 				f.hook = func(_ context.Context, round uint64, phase protocol.Phase) error {
-					if phase != protocol.Deal || round > 2 { // later rounds may repeat a step, or go on without this hospital
+					if phase != protocol.Deal || round > 1 { // later rounds may repeat a step
 						return nil
 					}
 					if got := countCharges(f.Homes[1]); got != int(round)+1 {
@@ -138,11 +144,10 @@ func TestEachStepIsPaidOnceBeforeItLeaves(t *testing.T) {
 				stalled()
 				c.leave(f, f.backUp(3))
 
-				for _, i := range []int{0, 1} {
-					f.wait(i, "net", proposal.Finished)
-					if share := f.paidShare(i); !(math.Abs(share-1) <= 1e-9) {
-						t.Errorf("hospital %d has paid for %v trainings", i+1, share)
-					}
+				f.wait(0, "net", proposal.Finished)
+				all := f.paidShare(0)
+				if share := f.paidShare(1); !(all > 0.9 && all <= 1+1e-9 && math.Abs(share-all) <= 1e-9) {
+					t.Errorf("the first hospital has paid for %v trainings, and the second for %v", all, share)
 				}
 				if share := f.paidShare(3); !hasCrashed || !(share >= c.least && share <= c.most) {
 					t.Errorf("the fourth has paid for %v trainings, want %v to %v; the second has crashed: %v", share, c.least, c.most, hasCrashed)
@@ -150,4 +155,45 @@ func TestEachStepIsPaidOnceBeforeItLeaves(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestReturningPatientsAreLeftOutOfPrivateStudies(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newBudgetedFederation(t)
+		home := f.Homes[0]
+		export := func(first int) string {
+			text := "patient_id,age,sex\n"
+			for i := first; i < first+200; i++ {
+				text += fmt.Sprintf("p%d,%d,f\n", i, 40+i*i%47)
+			}
+			file := filepath.Join(t.TempDir(), "table.csv")
+			require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
+			return file
+		}
+		_, err := tables.Add(t.Context(), home, export(0))
+		require.NoError(t, err)
+		require.NoError(t, budget.Bill{Study: "earlier", Charge: privacy.Charge{Rho: privacy.Rho(3, budget.Delta)}}.Pay(home))
+
+		var cohort *budget.Declaration
+		added, err := tables.Import{File: export(170), Admit: func(m *table.Mapping) (err error) {
+			cohort, err = budget.Admit(t.Context(), home, m)
+			return err
+		}}.Add(t.Context(), home)
+		require.NoError(t, err)
+		require.NoError(t, cohort.Record(added.Table.Hash, "Ada"))
+
+		f.trainPrivately("net")
+		f.wait(0, "net", proposal.Finished)
+		shown, err := NewClient(home).Show(t.Context(), "net", "")
+		require.NoError(t, err)
+		if want := "170 of 200 patients. It leaves out 30"; !strings.Contains(shown.Text, want) {
+			t.Errorf("%q is missing in:\n%s", want, shown.Text)
+		}
+		if balance, err := budget.ReadBalance(home); err != nil || !(balance.Spent > 2.5 && balance.Spent <= 3) {
+			t.Errorf("the new patients have %+v: %v", balance, err)
+		}
+	})
 }

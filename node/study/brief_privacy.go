@@ -64,7 +64,7 @@ func (s *Study) describeAdaptiveNeed(m Members) []string {
 	}
 	return []string{
 		fmt.Sprintf("With this noise, there is no model below about %s patients in all.", words.Thousands(network.MinPatients())),
-		"With fewer, the study still spends its whole privacy cost.",
+		"With fewer, the study ends early, and pays only for what it has sent.",
 	}
 }
 
