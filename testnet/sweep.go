@@ -303,7 +303,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		learner.Noisy = w.noisy
 		learner.Private = w.private
 		f.Learner = learner
-		if w.Questions.IsAdaptive() { // saved runs of revision 1 have trained on all patients, and must repeat as they were
+		if w.Questions.IsAdaptive() {
 			learner.HoldBack()
 			f.Warnings = append(f.Warnings, "The runs hold back a third of the patients to score the model. The study itself learns from all.")
 		}

@@ -5,7 +5,7 @@ import (
 	"consilium/node/study"
 )
 
-// This file gathers what the flags and the earlier sums decide about the call of --outcome.
+// This file gathers what the flags decide about the call of --outcome.
 
 // request returns what the flags decide about the call.
 func (d *design) request() outcome.Request {
@@ -15,7 +15,6 @@ func (d *design) request() outcome.Request {
 		IsPrivate:      d.epsilon != 0,
 		IsOnShares:     d.keys.Reveal != "",
 		IsClosed:       d.keys.Reveal == study.RevealAnswer,
-		HasBarred:      len(d.barred) > 0,
 		Options:        d.networkOptions(),
 	}
 }

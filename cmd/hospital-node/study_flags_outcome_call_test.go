@@ -75,17 +75,6 @@ func TestALineFindsItsStudyWhateverThatHasSubtracted(t *testing.T) {
 	}
 }
 
-func TestAPrivateLineFindsItsStudyWhetherOrNotAMemberIsBarred(t *testing.T) {
-	const line = "--outcome y --privacy 3"
-	current, text, _ := proposalOf(t, line, scores(false))
-	barred := *current
-	barred.resolved, barred.barred = nil, []string{"chur"}
-
-	if _, _, equivalent := proposalOf(t, line, scores(false), &barred); !slices.Equal(equivalent, []string{strings.Replace(text, ", revision = 3", "", 1)}) {
-		t.Errorf("the line misses its study of revision 1: %q", equivalent)
-	}
-}
-
 func TestADemoReadsAsNodesWouldWhereTheDictionaryComputesAnInput(t *testing.T) {
 	export := strings.Replace(scores(false), "\n0,0,", "\n50,0,", 1)
 	for computed, isTolerant := range map[string]bool{

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -13,34 +12,14 @@ import (
 	"consilium/node/store"
 )
 
-func TestAPrivateOutcomeSaysWhyItIsNotTheRegression(t *testing.T) {
-	chur := []string{"chur"}
-	for _, c := range []struct {
-		flags  string
-		barred []string
-		want   string
-	}{
-		{want: "^$"},
-		{flags: "--model mlp", want: "^With a few thousand patients, .* rarely beats the regression"},
-		{barred: chur, want: "without chur, .* revision 1"},
-	} {
-		d, _, err := parseDesign(t, proposeCommand, "--outcome y --privacy 3 "+c.flags)
-		require.NoError(t, err)
-		d.barred = c.barred
-		if got := strings.Join(d.privateWarnings(), "\n"); !regexp.MustCompile(c.want).MatchString(got) {
-			t.Errorf("%q with %+v warns %q, want %q", c.flags, c.barred, got, c.want)
-		}
-	}
-}
-
 const privateSweepLine = "../../examples/dropouts/patients.csv --outcome readmitted --scheme shamir --away 0 --runs 1 "
 
 func TestAPrivateSweepIsRefusedOnlyWhereItMust(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--privacy 3": "",
-		"--privacy 3 --drop 2@train22 --drop 3@29": "",
+		"--privacy 3 --drop 2@train22 --drop 3@31": "",
 		"--privacy 3 --drop 2@train23":             "end before that fault",
-		"--privacy 3 --drop 2@30+1":                "end before that fault",
+		"--privacy 3 --drop 2@32+1":                "end before that fault",
 		"--privacy 0.4":                            "would learn from all patients",
 		"--privacy 0.1":                            "end after its count",
 	} {
@@ -91,7 +70,7 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 	}
 }
 
-func TestABarredHospitalSelectsTheEarlierPrivateCallAndNoLinePaysTwice(t *testing.T) {
+func TestAPrivateLineKeepsItsMethodBesideABarredHospitalAndNeverPaysTwice(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
@@ -119,12 +98,10 @@ func TestABarredHospitalSelectsTheEarlierPrivateCallAndNoLinePaysTwice(t *testin
 	require.NoError(t, store.AppendSum(f.path("chur"), count, true))
 
 	barred := count.Missing[0].Name
-	f.expect(f.run(exitOK, "study propose --home bern "+line+"1"), "adaptive = TRUE)", "An earlier count went on without "+barred)
-	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 3)")
-	f.repeats = map[string]string{line + "3": revised, line + "1": f.propose(line + "1")}
+	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 4)")
+	f.repeats = map[string]string{line + "3": revised}
 	f.checkRepeats()
 
 	f.write(ledger, before)
 	f.checkRepeats()
-	f.expect(f.run(exitOK, "study propose --home bern "+line+"1"), "Nothing was proposed", "nnet(readmitted ~ ., adaptive = TRUE)")
 }

@@ -19,6 +19,9 @@ type PrivateNetwork struct {
 	training  *nnet.Private
 }
 
+// AdaptiveRevision is the value of the option revision that selects the current method of adaptive = TRUE.
+const AdaptiveRevision = nnet.Revision
+
 var errPrivateNetworkAlone = errors.New("with [privacy] a network takes the whole budget of its study: ask it in a study of its own")
 
 // TrainsPrivately reports whether the only question is a network that was read with [Context.Private].
@@ -44,7 +47,9 @@ func (t Together) WithSampling(s privacy.Settings, hospitals int) (*PrivateNetwo
 }
 
 // SetSmallest tells the network for which smallest set it was calibrated. Sums that await every hospital then have less noise.
-func (n *PrivateNetwork) SetSmallest(hospitals int) { n.training.Spare = max(0, n.training.Hospitals-hospitals) }
+func (n *PrivateNetwork) SetSmallest(hospitals int) {
+	n.training.Spare = max(0, n.training.Hospitals-hospitals)
+}
 
 // Questions returns the one question.
 func (n *PrivateNetwork) Questions() Together { return n.questions }

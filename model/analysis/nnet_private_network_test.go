@@ -28,10 +28,21 @@ func privateNetwork(t testing.TB, d *table.Dictionary, text string, epsilon floa
 // trainWithNoise runs a private training as nodes do. before, unless nil, sees each state with the first hospital's seed.
 func trainWithNoise(t testing.TB, n *PrivateNetwork, tables []*table.Table, seed uint64, before func(Known, [32]byte)) Known {
 	t.Helper()
+	return trainWithAbsences(t, n, tables, seed, before, func(int, int) bool { return false })
+}
+
+// trainWithAbsences is trainWithNoise, but a hospital, by its index, can be away from the sum with a number.
+func trainWithAbsences(t testing.TB, n *PrivateNetwork, tables []*table.Table, seed uint64, before func(Known, [32]byte),
+	isAway func(number, hospital int) bool) Known {
+	t.Helper()
 	known := Known{}
 	for round := 0; n.Next(known) > 0; round++ {
+		number, _, _ := n.PrivateStep(known) // an error leaves no sum
 		sum := make([]int64, n.Next(known))
 		for h, rows := range tables {
+			if isAway(number, h) {
+				continue
+			}
 			sample := sha256.Sum256(fmt.Append(nil, "sample", seed, round, h))
 			if h == 0 && before != nil {
 				before(known, sample)

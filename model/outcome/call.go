@@ -45,7 +45,6 @@ type Request struct {
 	IsPrivate      bool
 	IsOnShares     bool // by --reveal
 	IsClosed       bool // on shares, only the answer is revealed
-	HasBarred      bool // an earlier first sum lacked a member, for whom only revision 1 of adaptive = TRUE does not wait
 
 	Options []nnetcall.Option // what flags such as --rounds set in the call
 }
@@ -63,7 +62,8 @@ type Call struct {
 // IsTolerant reports whether the call has tolerant = TRUE.
 func (c Call) IsTolerant() bool { return c.Rows == AllRows && c.Method != Adaptive }
 
-// Write returns the call for a request.
+// Write returns the call for a request. The private method has no settings and needs sums, so the caller must refuse such a request if it
+// has options, or is on shares.
 func Write(r Request) Call {
 	switch {
 	case r.IsPrivate:
@@ -78,10 +78,7 @@ func Write(r Request) Call {
 
 func (r Request) adaptiveCall() Call {
 	r.Rows = AllRows
-	options := []nnetcall.Option{enabled("adaptive")}
-	if !r.HasBarred {
-		options = append(options, nnetcall.Option{Name: "revision", Value: "3"})
-	}
+	options := []nnetcall.Option{enabled("adaptive"), nnetcall.Revision}
 	return Call{Text: r.text(append(options, r.hiddenLayer()...)), Remark: r.remark(), Method: Adaptive}
 }
 

@@ -46,7 +46,7 @@ type Model struct {
 
 	Call WrittenCall
 
-	// OtherCalls has the other calls for which the command may have stood, with an earlier table or before a member was barred.
+	// OtherCalls has the other calls for which the command may have stood, with an earlier table.
 	OtherCalls []WrittenCall
 }
 
@@ -77,12 +77,11 @@ func Resolve(data Data, spec Spec) (*Model, error) {
 	return m, nil
 }
 
-// TypedCall returns the call as far as the command line decides it, whatever the tables and the earlier sums are. A generated name hashes
+// TypedCall returns the call as far as the command line decides it, whatever the tables are. A generated name hashes
 // it, so that a repeated command finds its draft and its study.
 func (m *Model) TypedCall() string {
 	r := m.spec.Request
 	r.Without = m.without
-	r.HasBarred = false
 	return Write(r).Text
 }
 

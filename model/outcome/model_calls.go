@@ -31,7 +31,7 @@ func (m *Model) writeCalls() {
 }
 
 // storedCalls returns those calls of the home's studies that this command may have written for an earlier table, in which it found other
-// columns to leave out or levels to merge, or while other members were barred.
+// columns to leave out or levels to merge.
 func (m *Model) storedCalls() (calls []WrittenCall) {
 	for _, stored := range m.spec.Stored {
 		call, isNetwork := nnetcall.Read(stored)
@@ -43,9 +43,7 @@ func (m *Model) storedCalls() (calls []WrittenCall) {
 		if rest.Text != "." {
 			left = Except(m.dot, rest.Names())
 		}
-		earlier := *m
-		earlier.spec.Request.HasBarred = !call.Has("revision")
-		if written := earlier.write(left, call.Lists()); written.Text == stored {
+		if written := m.write(left, call.Lists()); written.Text == stored {
 			calls = append(calls, written)
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"sync"
@@ -95,14 +94,6 @@ func (s *Service) fetchAllSets(ctx context.Context, asked setsRequest) (connecte
 	}
 	all.Wait()
 	return connected, answers
-}
-
-// serveBarred names the members that were missing from an earlier first sum over the tables, and so may be in no other. It asks the
-// other hospitals too, because a hospital has no record of a sum that it has missed.
-func (s *Service) serveBarred(r *http.Request) (any, error) {
-	own, _ := job.EarlierSets(r.Context(), s.hospital.Home, false) // a member without a table has none
-	_, others := s.fetchAllSets(r.Context(), setsRequest{})
-	return s.missingFrom(slices.Concat(append(others, own)...)), nil
 }
 
 // missingFrom returns the members that one of the sets lacks.

@@ -112,8 +112,11 @@ func AskNew(text string, c analysis.Context) (*analysis.Question, error) {
 	if err != nil {
 		return nil, err
 	}
-	if options := nnetcall.Defaults(text, c.Private, c.Coefficients); len(options) > 0 && q.Retired() == nil {
-		return analysis.Ask(nnetcall.With(text, options...), c)
+	if q.Retired() != nil && !(analysis.Together{q}).IsAdaptive() {
+		return q, q.Retired()
+	}
+	if renewed := nnetcall.With(nnetcall.Renew(text), nnetcall.Defaults(text, c.Private, c.Coefficients)...); renewed != text {
+		return analysis.Ask(renewed, c)
 	}
 	return q, q.Retired()
 }

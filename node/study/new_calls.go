@@ -7,11 +7,22 @@ import (
 // withCallOptions returns the study with the default options in each call of nnet, and refuses a method that is retired. The other
 // defaults depend on these calls.
 func withCallOptions(s *Study, f Federation, read func(name string) ([]byte, error)) (*Study, error) {
-	if err := s.Retired(); err != nil {
+	if err := s.RetiredIfNew(); err != nil {
 		return nil, err
 	}
-	if !s.Asks() || f.Without.CallOptions || s.Questions().Weights() == 0 {
-		return s, nil
+	if s.Asks() && !f.Without.CallOptions && s.Questions().Weights() > 0 {
+		var err error
+		if s, err = Parse(defaults.WithCallOptions(s.Text()), read); err != nil {
+			return nil, err
+		}
 	}
-	return Parse(defaults.WithCallOptions(s.Text()), read)
+	return s, s.Retired()
+}
+
+// RetiredIfNew is [Study.Retired] for a study that [Complete] has yet to see. That gives adaptive = TRUE the current revision.
+func (s *Study) RetiredIfNew() error {
+	if s.Asks() && s.Questions().IsAdaptive() {
+		return nil
+	}
+	return s.Retired()
 }

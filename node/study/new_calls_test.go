@@ -36,7 +36,11 @@ func TestANewNetworkGetsItsOptionsWhereTheyAreAllowed(t *testing.T) {
 		"reveal = 'answer'\nanalysis.Q = 'nnet(sex ~ age, rate = 1)'":    `nnet(sex ~ age, rate = 1, split = "rows")`,
 		"reveal = 'answer'\nanalysis.Q = 'nnet(sex ~ age)'":              `nnet(sex ~ age, split = "rows")`,
 		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age)'":            "nnet(sex ~ age)",
-		"analysis.A = 'nnet(sex ~ age)'\nanalysis.Q = 'lm(age ~ sex)'":   "lm(age ~ sex)",
+
+		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age, adaptive = T)'":             "nnet(sex ~ age, adaptive = T, revision = 4)",
+		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age, revision=3, adaptive = T)'": "nnet(sex ~ age, revision = 4, adaptive = T)",
+
+		"analysis.A = 'nnet(sex ~ age)'\nanalysis.Q = 'lm(age ~ sex)'": "lm(age ~ sex)",
 	} {
 		written, s, err := completeQuestions(t, keys)
 		require.NoError(t, err)

@@ -35,7 +35,7 @@ func (s PrivateSweep) Obstacle() (why, study string) {
 	method := fmt.Sprintf("The study itself would learn from all patients by adaptive = TRUE, in up to %d sums", s.Network.Questions().Rounds())
 	switch {
 	case patients < least:
-		return "too few patients", "The study itself would probably end after its count, without a model and with its cost spent: " + need
+		return "too few patients", "The study itself would probably end after its count, without a model: " + need
 	case float64(patients)*(1-disclosure.TestShare) < countMargin*float64(least):
 		return "too few patients once a third is held back", method + ": " + need
 	case len(s.Faults) == 0:

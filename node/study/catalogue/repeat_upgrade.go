@@ -64,7 +64,7 @@ func (c *Catalogue) CheckUpgrade(files map[string][]byte) error {
 				return nil
 			}
 		case isOpen || e.State == proposal.Finished || e.Study.Begun():
-			found = &UpgradeError{Earlier: e, shared: subjects[shared].kind, private: spec.Privacy != nil, retired: spec.Retired()}
+			found = &UpgradeError{Earlier: e, shared: subjects[shared].kind, private: spec.Privacy != nil, retired: spec.RetiredIfNew()}
 		}
 	}
 	return found

@@ -13,7 +13,7 @@ import (
 
 var closingBracket = regexp.MustCompile(`\)`)
 
-// WithCallOptions returns the text of a study in which each network has the options of [nnetcall.Defaults].
+// WithCallOptions returns the text of a study in which each network has the options of [nnetcall.Defaults] and [nnetcall.Renew].
 func WithCallOptions(text []byte) []byte {
 	var k keys
 	if _, err := toml.Decode(string(text), &k); err != nil {
@@ -21,6 +21,11 @@ func WithCallOptions(text []byte) []byte {
 	}
 
 	for _, title := range slices.Sorted(maps.Keys(k.Analysis)) {
+		if renewed := nnetcall.Renew(k.Analysis[title]); renewed != k.Analysis[title] {
+			edits := []edit{{nnetcall.OlderRevision, nnetcall.Revision.String()}}
+			text = apply(text, edits, func(changed keys) bool { return changed.Analysis[title] == renewed })
+		}
+
 		options := nnetcall.Defaults(k.Analysis[title], k.Privacy != nil, k.Reveal != "")
 		if len(options) == 0 {
 			continue

@@ -1,7 +1,5 @@
 package adaptive
 
-import "slices"
-
 // Patients with a rare and decisive level score far beyond the outermost bin. If they counted as its middle, the recalibration would
 // steepen the model until their risks were near 0 or 1. So each end of a histogram has a tail, which lies a distance called the reach
 // further out. A patient between the two is divided among them by linear binning, which keeps the mean score, and a norm of at most 1.
@@ -9,24 +7,15 @@ import "slices"
 // tailThreshold is how many standard deviations of a value's noise the two classes' tails must exceed together.
 const tailThreshold = 3
 
-// histogramLength returns the length of checkBinary's sum.
-func (p Problem) histogramLength() int {
-	if p.IsRevised {
-		return 2 * (scoreBins + 2)
-	}
-	return 2 * scoreBins
-}
+// histogramLength is the length of checkBinary's sum.
+const histogramLength = 2 * (scoreBins + 2)
 
 // tailIndex returns the place in that sum of the tail beyond a class's first or last bin.
 func tailIndex(class, bin int) int { return 2*scoreBins + 2*class + min(bin, 1) }
 
 // extremeScore returns a score that few patients exceed: the norm of the features' largest contributions.
 func (f Fit) extremeScore(weights []float64) float64 {
-	largest := slices.Repeat([]float64{Cutoff}, len(f.inputNumbers()))
-	for _, l := range f.levels {
-		largest = append(largest, l.extreme())
-	}
-
+	largest := f.extremes()
 	for i := range largest {
 		largest[i] *= weights[1+i]
 	}

@@ -10,31 +10,19 @@ import (
 
 const (
 	momentum = 0.6
+	// stepSize is the part of Newton's step that is taken. A whole one oscillates where the clipped moments understate the curvature.
+	stepSize = 0.5
+	// averaged is the number of the last iterates that make the model. Each that is left out wastes some of its share of ρ.
+	averaged = Steps - 3
 
 	// interceptWeight is the bound of the intercepts' gradient beside that of the slopes'. With a bound of their own they are hardly ever
 	// clipped, which keeps the mean risk right.
-	interceptWeight = 0.5
+	interceptWeight = 0.3
 
-	// The penalty is baseDecay, and grows by noiseDecay times the ratio of the noise's variance to that of sampling. A larger factor gains
-	// a little on most tables, but loses a signal that lies in the difference of two similar inputs.
-	baseDecay  = 0.3
-	noiseDecay = 10
+	// The penalty is baseDecay, and grows by noiseDecay times the ratio of the noise's variance to that of sampling.
+	baseDecay  = 2
+	noiseDecay = 45
 )
-
-// tuning has the constants in which the revisions differ.
-type tuning struct {
-	averaged    int     // the last iterates; each that is left out wastes some of its share of ρ
-	clipShare   float64 // the share of the commonest class, as the clip assumes it
-	scoresRidge float64 // is added to the features' variances when the check scales the scores
-}
-
-// tuning lets the clip grow with the commonest class, as the residuals of the other classes do. A fixed clip would cut those alone.
-func (f Fit) tuning() tuning {
-	if !f.IsRevised {
-		return f.firstTuning()
-	}
-	return tuning{averaged: Steps - 2, clipShare: max(slices.Max(f.classes)/f.Patients(), 0.5)}
-}
 
 // decay returns the factor of the ridge penalty.
 func (f Fit) decay() float64 { return baseDecay + float64(noiseDecay*f.noiseRatio) }
@@ -44,16 +32,31 @@ type family struct {
 	curvature float64 // its usual second derivative by a score
 	clip      float64 // the residual beyond which the gradient of a usual row's slopes is clipped
 	largest   float64 // the residual beyond which that of the intercepts is
+
+	firstBound    float64 // of the norm of the constant model's residuals
+	firstVariance float64 // of each of those residuals, in units of that bound
 }
 
+// family lets the clip grow with the commonest class, as the residuals of the other classes do. A fixed clip would cut those alone.
 func (f Fit) family() family {
-	switch patients := f.Patients(); f.Classes {
-	case 1:
-		return family{curvature: 1, clip: 0.8, largest: 2}
-	case 2:
-		return family{curvature: max(f.classes[0]*f.classes[1]/square(patients), 0.1), clip: 0.7 * f.tuning().clipShare, largest: 1}
-	default:
-		return family{curvature: min(slices.Max(f.classes)/patients, 0.5), clip: f.tuning().clipShare, largest: math.Sqrt2}
+	if f.isLinear() {
+		return family{curvature: 1, clip: 0.8, largest: 2, firstBound: 0.8, firstVariance: 0.5}
+	}
+
+	shares := num.Multiple(1/f.Patients(), f.classes)
+	commonest := slices.Max(shares)
+	if f.Classes == 2 {
+		variance := shares[0] * shares[1]
+		return family{
+			curvature: max(variance, 0.1), clip: 0.7 * commonest, largest: 1, firstBound: commonest, firstVariance: variance / square(commonest),
+		}
+	}
+
+	agreement := cholesky.Dot(shares, shares)
+	ofRarest := 1 - float64(2*slices.Min(shares)) + agreement // the squared norm of that class's residuals
+	return family{
+		curvature: min(commonest, 0.5), clip: max(commonest, 0.5), largest: math.Sqrt2,
+		firstBound: math.Sqrt(ofRarest), firstVariance: (1 - agreement) / float64(f.Classes) / ofRarest,
 	}
 }
 
@@ -138,13 +141,10 @@ func (f Fit) gradient() Sum {
 		residuals := f.residuals(f.means(scores), row)
 
 		forIntercepts := interceptUnit * loss.largest / max(loss.largest, norm(residuals))
-		length := norm(white[1:])
-		forSlopes := min(f.rowWeight(length), slopesBound/max(slopesBound, norm(residuals)*length))
+		forSlopes := f.slopesFactor(white, residuals, slopesBound)
+		outer(v, num.Multiple(forSlopes, residuals), white)
 		for output, residual := range residuals {
 			v[output*k] = forIntercepts * residual
-			for j := 1; j < k; j++ {
-				v[output*k+j] = forSlopes * residual * white[j]
-			}
 		}
 	}
 
@@ -152,29 +152,40 @@ func (f Fit) gradient() Sum {
 		for output := range f.outputs() { // the first value of a whitened row is 1/Scale[0]
 			r.values[output*k] /= whitening.Scale[0] * interceptUnit
 		}
-		next.descend(whitening, ahead, r)
+		next.descend(f.Step(), whitening, ahead, r)
 	}
 	return Sum{Length: len(ahead), bound: slopesBound * math.Sqrt(1+interceptWeight*interceptWeight), vector: vector, learn: learn}
 }
 
-// rowWeight returns the weight of a whitened row of some length, which does not depend on its outcome (Mallows 1975). Clipping alone
-// would shorten the gradients of a rare level's events more than those of its other patients, and so erase or exaggerate its effect.
-// The residuals of a number are taken to be symmetric, so it needs no weights.
-func (f Fit) rowWeight(length float64) float64 {
-	if !f.IsRevised || f.isLinear() {
-		return 1
+// slopesFactor returns the factor by which the gradient of a whitened row's slopes is shortened to a bound.
+//
+// A long row of classes gets a weight that does not depend on its outcome (Mallows 1975). Clipping alone would shorten the gradients of
+// a rare level's events more than those of its other patients, and so erase or exaggerate its effect. The residuals of a number are taken
+// to be symmetric, so it needs no weights.
+func (f Fit) slopesFactor(white, residuals []float64, bound float64) float64 {
+	length := norm(white[1:])
+	factor := bound / max(bound, norm(residuals)*length)
+	if f.isLinear() {
+		return factor
 	}
-	return f.usualNorm / max(f.usualNorm, length)
+	return min(factor, f.usualNorm/max(f.usualNorm, length))
 }
 
-// descend takes a step of Nesterov's method. After the whitening, the Hessian is about the information times the identity.
-func (f *Fit) descend(whitening *cholesky.Factors, ahead []float64, gradient revealed) {
-	information := float64(gradient.patients * f.family().curvature)
-	f.noiseRatio = square(gradient.noise) / Steps * (1 + f.ridge) / information
-	decay := f.decay()
-	averaged := f.tuning().averaged
+// information returns the curvature of all patients' loss by a whitened weight.
+func (f Fit) information() float64 { return float64(f.Patients() * f.family().curvature) }
 
-	// The penalty is on the slopes of the features themselves.
+// hessian returns the same with the penalty, which is largest in a direction where only the ridge has variance.
+func (f Fit) hessian() float64 { return f.information() + f.decay()/f.ridge }
+
+// descend takes a step of Nesterov's method, from 1.
+//
+// The gradient is divided by the information of all patients, whoever has sent it. A step without some hospitals is thus shorter by their
+// share of the patients, which nobody needs to know. So the few who remain neither amplify the noise, nor pull the model far their way.
+func (f *Fit) descend(step int, whitening *cholesky.Factors, ahead []float64, gradient revealed) {
+	f.noiseRatio = square(gradient.noise) / Steps * (1 + f.ridge) / f.information()
+	decay, hessian := f.decay(), f.hessian()
+
+	// The penalty is on the slopes of the design, before its whitening.
 	var penalty []float64
 	for own := range slices.Chunk(ahead, f.columns()) {
 		slopes := whitening.Solve(own)
@@ -186,23 +197,23 @@ func (f *Fit) descend(whitening *cholesky.Factors, ahead []float64, gradient rev
 	f.iterate = slices.Clone(f.iterate)
 	f.average = slices.Clone(f.average)
 	for i, g := range gradient.values {
-		f.velocity[i] = float64(momentum*f.velocity[i]) - (g+float64(decay*penalty[i]))/(information+decay/f.ridge)
+		f.velocity[i] = float64(momentum*f.velocity[i]) - stepSize*(g+float64(decay*penalty[i]))/hessian
 		f.iterate[i] += f.velocity[i]
-		if f.Number > checkSum-averaged {
-			f.average[i] += f.iterate[i] / float64(averaged)
+		if step > Steps-averaged {
+			f.average[i] += f.iterate[i] / averaged
 		}
 	}
 }
 
-// Weights returns the latest weights of the features, by output and with each intercept first. They are nil before the moments.
-func (f Fit) Weights() (weights []float64) {
+// latestWeights returns those of the design's columns, by output and with each intercept first. They are nil before the moments.
+func (f Fit) latestWeights() (weights []float64) {
 	white := f.iterate
 	switch {
-	case f.Refused || f.Number <= momentsSum:
+	case !f.isAfter(momentsStage):
 		return nil
-	case f.Number > checkSum:
+	case f.isAfter(checkStage):
 		return slices.Clone(f.weights)
-	case f.Number == checkSum:
+	case f.isAfter(gradientStage):
 		white = f.average
 	}
 

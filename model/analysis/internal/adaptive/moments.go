@@ -14,11 +14,11 @@ const minRidge = 0.02
 func (f Fit) secondMoments() Sum {
 	k := f.columns()
 	usual := 1.0 // the expected ‖x‖²
-	for _, n := range f.inputNumbers() {
-		usual += min(n.share, 1)
+	for j, variance := range f.variances() {
+		usual += float64(variance * square(f.widths[j]))
 	}
-	for _, l := range f.levels {
-		usual += float64(4 * l.share * (1 - l.share))
+	for _, s := range f.shapes {
+		usual += square(shapeSD * s.width)
 	}
 
 	vector := func(row, v []float64) {
@@ -39,16 +39,16 @@ func (f *Fit) takeMoments(r revealed) {
 	k := f.columns()
 	noisy := newMatrix(k)
 	for i := range k {
-		noisy[i][i] = r.values[cholesky.Triangle(k, i, i)] / r.patients
+		noisy[i][i] = r.values[cholesky.Triangle(k, i, i)] / f.Patients()
 		for j := i + 1; j < k; j++ {
-			noisy[i][j] = r.values[cholesky.Triangle(k, i, j)] / math.Sqrt2 / r.patients
+			noisy[i][j] = r.values[cholesky.Triangle(k, i, j)] / math.Sqrt2 / f.Patients()
 			noisy[j][i] = noisy[i][j]
 		}
 	}
 
 	// Noise makes some eigenvalues negative, and these become 0.
 	values, vectors := eigen(noisy)
-	f.ridge = math.Sqrt(float64(k))*r.noise/r.patients + minRidge
+	f.ridge = math.Sqrt(float64(k))*r.noise/f.Patients() + minRidge
 	f.moments = make([]float64, cholesky.TriangleLength(k))
 	whitened := 0.0 // the expected squared norm of a whitened row
 	for e, value := range values {
@@ -69,13 +69,11 @@ func (f *Fit) takeMoments(r revealed) {
 
 // whitening returns the Cholesky factor of the moments with their ridge. Its Forward whitens a row, whose first value stays a constant, and
 // its Solve turns the weights of whitened rows into those of the features.
-func (f Fit) whitening() *cholesky.Factors { return f.factorMoments(f.ridge) }
-
-func (f Fit) factorMoments(ridge float64) *cholesky.Factors {
+func (f Fit) whitening() *cholesky.Factors {
 	k := f.columns()
 	ridged := slices.Clone(f.moments)
 	for i := range k {
-		ridged[cholesky.Triangle(k, i, i)] += ridge
+		ridged[cholesky.Triangle(k, i, i)] += f.ridge
 	}
 	return cholesky.Factor(ridged, k, 0, func(float64) float64 { return 0 })
 }

@@ -25,13 +25,13 @@ func (f Fit) refineScales() Sum {
 		next.numbers = slices.Clone(f.numbers)
 		next.windows = slices.Clone(f.windows)
 		for i, n := range f.numbers {
-			patients := n.share * r.patients
+			patients := n.share * f.Patients()
 			w := n.window(r.values[2*i]/patients, r.values[2*i+1]/patients)
 			refined := n.refined(w, r.noise/patients)
 
-			if f.BoundsHeaps && f.Number < ScalingSums {
+			if next.stage() == scalesStage {
 				next.windows = append(next.windows, w.centre, w.reach, w.mean, w.distance)
-			} else if f.BoundsHeaps {
+			} else {
 				refined.spread = max(refined.spread, refined.minSpread(append(f.windowsOf(i), w), r.noise/patients))
 			}
 			next.numbers[i] = refined

@@ -3,8 +3,8 @@ package adaptive
 import "math"
 
 // If most patients share one value, as they share a coma score of 15, each narrower window shows a smaller deviation. The spread then
-// shrinks towards 0, and the cutoff gives all other patients the same feature. Revision 3 recognises such a heap after the last sum of
-// the scales, and bounds its spread from below. A bound for all numbers would let a few codes such as 999 inflate their spreads.
+// shrinks towards 0, and the cutoff gives all other patients the same feature. Such a heap is recognised after the last sum of the
+// scales, and its spread bounded from below. A bound for all numbers would let a few codes such as 999 inflate their spreads.
 
 // windowFields is the number of a window's values in a state.
 const windowFields = 4

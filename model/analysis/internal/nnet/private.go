@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"consilium/model"
-	"consilium/model/analysis/internal/adaptive"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/privacy"
@@ -23,7 +22,6 @@ type Private struct {
 
 	setup, gradient privacy.Scale
 	metrics, risks  privacy.Metrics
-	features        *adaptive.Fit // in place of the design's columns, with adaptive = TRUE
 }
 
 const (
@@ -254,14 +252,7 @@ func (p *Private) Take(state engine.State, sum []int64) (engine.State, error) {
 
 // eachPatient calls visit with the standardised columns and the outcomes of each of some patients, who are given by their rows.
 func (p *Private) eachPatient(state engine.State, rows *table.Table, patients [][]int, visit func(own model.Design)) {
-	var all model.Design
-	if p.features != nil {
-		all = p.features.Design(rows)
-	} else {
-		all.X, all.Y = p.inputs(state, rows)
-	}
-
-	x, outcomes := all.X, all.Y
+	x, outcomes := p.inputs(state, rows)
 	for _, own := range patients {
 		d := model.Design{X: model.NewMatrix(len(own), x.Cols)}
 		for i, row := range own {

@@ -1,0 +1,89 @@
+package adaptive
+
+// This file numbers the sums, and divides ρ among them. Only the problem may decide either, because peers can supply the state.
+
+// stage is a kind of sum. The package's comment describes each.
+type stage int
+
+const (
+	countStage stage = iota
+	surveyStage
+	scalesStage
+	relevanceStage
+	partnersStage
+	shapesStage
+	centresStage
+	momentsStage
+	gradientStage
+	checkStage
+	meanStage
+	endStage // follows the last sum
+)
+
+const (
+	// Steps is the number of gradients.
+	Steps = 22
+	// scalesSums is the number of windows in which each number's scale is refined.
+	scalesSums = 4
+)
+
+// percents has the percentage of ρ for all sums of a stage together. The gradients get what a problem's other stages leave.
+var percents = [endStage]int{
+	countStage: 1, surveyStage: 10, scalesStage: 7, relevanceStage: 12, partnersStage: 3, shapesStage: 12, centresStage: 1, momentsStage: 4,
+	checkStage: 7, meanStage: 3,
+}
+
+// sumsOf returns the number of a stage's sums.
+func (p Problem) sumsOf(s stage) int {
+	switch {
+	case s == scalesStage:
+		return scalesSums
+	case s == gradientStage:
+		return Steps
+	case p.IsRetired && (s >= relevanceStage && s <= centresStage || s == meanStage):
+		return 0
+	case (s == shapesStage || s == centresStage) && p.Curves == 0, s == meanStage && !p.isLinear():
+		return 0
+	}
+	return 1
+}
+
+// first returns the number of a stage's first sum, from 1.
+func (p Problem) first(s stage) int {
+	number := 1
+	for earlier := range s {
+		number += p.sumsOf(earlier)
+	}
+	return number
+}
+
+// stageOf returns the stage of the sum with a positive number.
+func (p Problem) stageOf(number int) (s stage) {
+	for ; s < endStage && number > p.sumsOf(s); s++ {
+		number -= p.sumsOf(s)
+	}
+	return s
+}
+
+// Sums returns the number of the last sum.
+func (p Problem) Sums() int { return p.first(endStage) - 1 }
+
+// Prepares reports whether the sum with a number comes before the first gradient.
+func (p Problem) Prepares(number int) bool { return number >= 1 && number < p.first(gradientStage) }
+
+// Share returns the share of ρ that the sum with a number costs. A sum that is skipped passes its share to no other.
+func (p Problem) Share(number int) float64 {
+	if number < 1 || number > p.Sums() {
+		return 0
+	}
+
+	s := p.stageOf(number)
+	percent := percents[s]
+	if s == gradientStage {
+		percent = 100
+		for other := range endStage {
+			percent -= percents[other] * min(1, p.sumsOf(other))
+		}
+	}
+	return float64(percent) / float64(100*p.sumsOf(s))
+}
