@@ -20,6 +20,8 @@ type Report struct {
 	MaySettle bool `json:"may_settle,omitempty"`
 	// Caution says that other hospitals have, or may have, a later model of a stopped training.
 	Caution string `json:"caution,omitempty"`
+	// Epsilon was approved for a private training of a table that was stopped, and so has no answer that states it.
+	Epsilon float64 `json:"epsilon,omitempty"`
 	// LastKept is set if the result is the last model in spite of the rule, because too few hospitals were left to evaluate it.
 	LastKept bool `json:"last_kept,omitempty"`
 	// Votes and Unequal count the comparisons of two models with different test sets: see [Search].

@@ -100,6 +100,9 @@ func writeTable(b *strings.Builder, caption string, rows [][]string) {
 // summary says how far the training came, and which model is its result.
 func (r Report) summary() []string {
 	sentences := append(r.outcome(), r.JointNorms.describe()...)
+	if r.Epsilon > 0 {
+		sentences = append(sentences, fmt.Sprintf("Noise protects each patient (epsilon = %v).", r.Epsilon))
+	}
 	if r.Caution != "" {
 		return append(sentences, r.Caution)
 	}

@@ -14,6 +14,8 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node"
+	"consilium/node/nodetest"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -205,5 +207,20 @@ func TestAStudyWithoutAMarkStartsFromItsStoredStep(t *testing.T) {
 				t.Error("it would contribute to an earlier step")
 			}
 		})
+	}
+}
+
+// penniless is a guard that can pay for no step.
+type penniless struct{ Guard }
+
+func (penniless) Pay(Attempt) error { return os.ErrPermission }
+
+func TestAStepThatCannotBePaidIsNotDealt(t *testing.T) {
+	n := &Node{dir: t.TempDir(), hospital: &node.Hospital{Roster: nodetest.Honest(t, 3).Roster}}
+	n.cfg.Guard = penniless{}
+	n.study.Thresholds = protocol.Thresholds.WithSafeQuorum
+	n.step.Charged = 5
+	if err := n.spendStep(); !errors.Is(err, os.ErrPermission) || n.stepMark.Spent {
+		t.Errorf("got %v, and the mark %+v", err, n.stepMark)
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/curve"
 	"consilium/model/privacy"
 	"consilium/model/table"
 	"consilium/node/budget"
@@ -38,7 +39,7 @@ func newBudgetedFederation(t *testing.T) *federation {
 func (f *federation) trainPrivately(name string) {
 	f.t.Helper()
 	text := fmt.Sprintf("name = %q\ndictionary = 'd.toml'\ntick = '20ms'\n[privacy]\nepsilon = 3\n[analysis]\n"+
-		"Q = 'nnet(old ~ age, adaptive = TRUE, revision = 3)'\n", name)
+		"Q = 'nnet(old ~ age, adaptive = TRUE, revision = 4)'\n", name)
 	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
 	_, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{Files: files})
 	require.NoError(f.t, err)
@@ -195,5 +196,24 @@ func TestReturningPatientsAreLeftOutOfPrivateStudies(t *testing.T) {
 		if balance, err := budget.ReadBalance(home); err != nil || !(balance.Spent > 2.5 && balance.Spent <= 3) {
 			t.Errorf("the new patients have %+v: %v", balance, err)
 		}
+	})
+}
+
+func TestAStoppedTrainingStatesTheApprovedEpsilon(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newBudgetedFederation(t)
+		stalled := f.stall(0, 14)
+		f.trainPrivately("net")
+		stalled()
+		f.answer(0, "net", false)
+		f.wait(1, "net", proposal.Over)
+
+		await.Until(t, "the results state epsilon", func() bool {
+			text, _ := os.ReadFile(filepath.Join(f.Homes[1], "results", "net", curve.PageFile)) // it is still to be written
+			return strings.Contains(string(text), "Noise protects each patient (epsilon = 3)")
+		})
 	})
 }
