@@ -5,7 +5,6 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
-	"compress/gzip"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -18,6 +17,7 @@ import (
 
 	"filippo.io/age"
 	"filippo.io/age/armor"
+	"github.com/klauspost/compress/gzip"
 
 	"consilium/node/identity"
 )
@@ -34,6 +34,9 @@ type About struct {
 const (
 	aboutFile = "backup.json"
 	magic     = "age-encryption.org/" // the first bytes of every file that age has encrypted
+
+	// Higher levels take much longer for tables, whose digits repeat everywhere, and gain little.
+	compressionLevel = 2
 )
 
 // Write encrypts a copy of a home for the recipients, and returns how many files it has. It follows symbolic links, and fails
@@ -83,7 +86,10 @@ func encrypt(to io.Writer, home string, all []homeFile, about About, recipients 
 
 // pack writes the files of a home as a compressed archive.
 func pack(to io.Writer, home string, all []homeFile, about About) error {
-	packed := gzip.NewWriter(to)
+	packed, err := gzip.NewWriterLevel(to, compressionLevel)
+	if err != nil {
+		return err
+	}
 	archive := tar.NewWriter(packed)
 	text, err := json.MarshalIndent(about, "", "  ")
 	if err != nil {
