@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 
+	"consilium/internal/base/strict"
 	"consilium/model"
 	"consilium/node/study"
 	"consilium/testnet/cohort"
@@ -24,7 +24,7 @@ func (r *manifestReader) makeStudy(s *scenario) error {
 	}
 
 	settings := r.settings(s.mode)
-	readTask := func(string) ([]byte, error) { return os.ReadFile(r.file.Path(r.Study.Task)) }
+	readTask := func(string) ([]byte, error) { return strict.ReadFile(r.file.Path(r.Study.Task)) }
 	switch isFile := study.IsTaskFile(settings.Task); {
 	case isFile && r.Model != "":
 		return r.file.At(fmt.Errorf("--model %s: %s names its model below [model]", r.Model, settings.Task), "model")

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -11,6 +13,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/table"
 )
 
 // figuresAfter returns the numbers that the groups of a pattern match.
@@ -160,5 +163,28 @@ func TestADemoEndsWithTheConsentThatPartnersWouldNeed(t *testing.T) {
 	w.expect(printed, "which the rows of b.csv and c.csv contradict")
 	if !strings.HasSuffix(strings.TrimSpace(printed), demo+" --without referred") {
 		t.Errorf("want the line with --without at the end of:\n%s", printed)
+	}
+}
+
+func TestTheWidestTableIsRefusedWithItsLimit(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	var text strings.Builder
+	for row := range 13 {
+		for column := 1; column < table.MostColumns; column++ {
+			if row == 0 {
+				fmt.Fprintf(&text, "probe%dx,", column)
+			} else {
+				fmt.Fprintf(&text, "%d.5,", row*column%89+row)
+			}
+		}
+		text.WriteString([]string{"ill", "yes", "no"}[min(row, 1+row%2)] + "\n")
+	}
+	file := filepath.Join(t.TempDir(), "wide.csv")
+	require.NoError(t, os.WriteFile(file, []byte(text.String()), 0o600))
+
+	if out := typeCommand(t, exitInput, "demo", file, "--outcome", "ill", "--exact"); !strings.Contains(out, "at most 200: leave some out") {
+		t.Errorf("got %.500s, want the limit and the next step", out)
 	}
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -42,7 +41,7 @@ func givenDictionary(file string) (proposedDictionary, error) {
 
 // readDictionaryFile returns the text of a valid dictionary.
 func readDictionaryFile(file string) ([]byte, error) {
-	text, err := account.Access(file, os.ReadFile)
+	text, err := account.ReadFile(file)
 	if err == nil {
 		_, err = table.ParseDictionary(text)
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"consilium/cmd/hospital-node/internal/studycmd"
+	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
 	"consilium/model/outcome"
 	"consilium/model/table"
@@ -124,7 +125,7 @@ func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []b
 
 // wasProposedAs reports whether a stored study has the folder's program and its study file, apart from the defaults that a node adds.
 func (f *studyFolder) wasProposedAs(e *catalogue.Entry, needed catalogue.Likeness) bool {
-	written, err := os.ReadFile(f.studyFile())
+	written, err := strict.ReadFile(f.studyFile())
 	if err != nil || f.program != nil && catalogue.CompareProgram(e.Study, f.program) < needed {
 		return false
 	}

@@ -84,6 +84,9 @@ type Coefficient struct {
 // functions are those that a factor can apply.
 var functions = map[string]func(float64) float64{"log": math.Log, "sqrt": math.Sqrt}
 
+// MaxFile limits the text of a model, in bytes. The largest network has a million weights, of up to 33 bytes each.
+const MaxFile = 40_000_000
+
 // Read reads the text of a model. It refuses unknown fields, which could change the prediction.
 func Read(data []byte) (*Model, error) {
 	m := &Model{}

@@ -34,12 +34,15 @@ var (
 )
 
 func signsOf(label string) string {
+	if label = asciiSigns.Replace(label); strings.Contains(label, "-") {
+		label = headingHyphen.ReplaceAllString(label, "")
+	}
 	return strings.Map(func(r rune) rune {
 		if strings.ContainsRune("+-#%<>=!", r) {
 			return r
 		}
 		return -1
-	}, headingHyphen.ReplaceAllString(asciiSigns.Replace(label), ""))
+	}, label)
 }
 
 // largePrefix matches the units whose capital is a million or a billion, where the small letter is a thousandth or a gram.

@@ -20,9 +20,16 @@ func OneLine(text string) string {
 // bracketed splits a column's name such as "Weight (kg)" into the label and the unit.
 var bracketed = regexp.MustCompile(`^(.+?)\s*[(\[]([^)\]]+)[)\]]$`)
 
+func splitBrackets(column string) []string {
+	if !strings.ContainsAny(column, ")]") { // spares the search in each of thousands of headers
+		return nil
+	}
+	return bracketed.FindStringSubmatch(OneLine(column))
+}
+
 // LabelAndUnit returns what a draft takes from a header. The unit may be "".
 func LabelAndUnit(column string) (label, unit string) {
-	if found := bracketed.FindStringSubmatch(OneLine(column)); found != nil {
+	if found := splitBrackets(column); found != nil {
 		return strings.TrimSpace(found[1]), found[2]
 	}
 	return OneLine(column), ""
@@ -59,7 +66,7 @@ func headingWords(column string) []string {
 
 // VariableName turns a column's name into one for formulas: liegedauer for "Liegedauer (Tage)".
 func VariableName(column string) string {
-	if found := bracketed.FindStringSubmatch(OneLine(column)); found != nil {
+	if found := splitBrackets(column); found != nil {
 		column = found[1]
 	}
 	name := byPlainName(column, "_")

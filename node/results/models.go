@@ -11,9 +11,11 @@ import (
 	"consilium/internal/base/strict"
 	"consilium/model"
 	"consilium/model/analysis"
+	"consilium/model/fitted"
 	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node/results/modelfile"
+	"consilium/node/study/blob"
 	"consilium/node/trainer"
 )
 
@@ -124,7 +126,7 @@ func ReadOther(folder, keep string) (*Trained, error) {
 }
 
 func readTrained(folder, file string) (*Trained, error) {
-	text, err := os.ReadFile(filepath.Join(folder, modelfile.ManifestFile))
+	text, err := strict.ReadAtMost(filepath.Join(folder, modelfile.ManifestFile), fitted.MaxFile)
 	if err != nil {
 		return nil, err
 	}
@@ -158,7 +160,7 @@ func readTrained(folder, file string) (*Trained, error) {
 		return nil, err
 	}
 
-	tensors, err := os.ReadFile(filepath.Join(folder, file))
+	tensors, err := strict.ReadAtMost(filepath.Join(folder, file), blob.MaxSize)
 	if err == nil {
 		t.Values, err = t.Plan.ReadTrained(tensors)
 	}

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -22,7 +21,7 @@ import (
 
 // Read reads a study, and its task or dictionary.
 func Read(file string) (*Study, error) {
-	data, err := os.ReadFile(file)
+	data, err := strict.ReadAtMost(file, MaxFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("%s is missing: all hospitals of the federation need the same study file", file)
 	}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"os"
 	"path/filepath"
 	"reflect"
 	"strings"
@@ -58,7 +57,7 @@ func CheckText(text []byte, folder string) error {
 
 // ReadKeys returns the keys of a study's file as they are written, without defaults. The names of the files beside it become paths.
 func ReadKeys(file string) (s Study, err error) {
-	text, err := os.ReadFile(file)
+	text, err := strict.ReadAtMost(file, MaxFile)
 	if err == nil {
 		err = strict.TOML(text, &s)
 	}

@@ -20,7 +20,7 @@ type File struct {
 
 // Read reads a manifest.
 func Read(name string) (File, error) {
-	data, err := os.ReadFile(name)
+	data, err := strict.ReadFile(name)
 	return File{name, strings.ReplaceAll(string(data), "\r\n", "\n"), filepath.Dir(name)}, err
 }
 

@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
+
+	"consilium/internal/base/strict"
 )
 
 // switched describes the switch of this process. It is global because the credentials of a process are.
@@ -145,5 +147,5 @@ func Do(path string, operation func() error) error {
 // Open is [os.Open] through [Access].
 func Open(path string) (*os.File, error) { return Access(path, os.Open) }
 
-// ReadFile is [os.ReadFile] through [Access].
-func ReadFile(path string) ([]byte, error) { return Access(path, os.ReadFile) }
+// ReadFile reads a small file, such as a table.toml or a key, through [Access].
+func ReadFile(path string) ([]byte, error) { return Access(path, strict.ReadFile) }

@@ -1,6 +1,7 @@
 package strict
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"os"
@@ -12,19 +13,31 @@ const (
 	maxDepth = 20 // of brackets, and parts of a key
 )
 
-// ReadFile returns the text of a file for [TOML]. It refuses one beyond the limit without reading the rest, which may not fit into memory.
-func ReadFile(name string) ([]byte, error) {
+// ReadFile returns the text of a file for [TOML], or of another small file.
+func ReadFile(name string) ([]byte, error) { return ReadAtMost(name, maxBytes) }
+
+// ReadAtMost refuses a file beyond a limit without reading the rest, which may not fit into memory.
+func ReadAtMost(name string, limit int64) ([]byte, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return nil, err
 	}
 	defer file.Close()
-
-	text, err := io.ReadAll(io.LimitReader(file, maxBytes+1))
-	if len(text) > maxBytes {
-		return nil, fmt.Errorf("%s is over the limit of %d bytes: check that it is the right file", name, maxBytes)
+	info, err := file.Stat()
+	if err != nil {
+		return nil, err
 	}
-	return text, err
+
+	// A pipe or a device does not state its size.
+	var text bytes.Buffer
+	if info.Size() <= limit {
+		text.Grow(int(info.Size()) + bytes.MinRead)
+		_, err = text.ReadFrom(io.LimitReader(file, limit+1))
+	}
+	if max(info.Size(), int64(text.Len())) > limit {
+		return nil, fmt.Errorf("%s is over the limit of %d bytes: check that it is the right file", name, limit)
+	}
+	return text.Bytes(), err
 }
 
 // checkSize refuses a text that is too long or too deep for any file of this program, before it is decoded.

@@ -123,7 +123,7 @@ func readModel(file string) (*fitted.Model, error) {
 		return readOnlyModel(file)
 	}
 
-	data, err := account.ReadFile(file)
+	data, err := account.Access(file, func(file string) ([]byte, error) { return strict.ReadAtMost(file, fitted.MaxFile) })
 	if err != nil {
 		return nil, err
 	}
