@@ -80,7 +80,7 @@ func TestWhichMappingARefreshGets(t *testing.T) {
 		{"a further column", "named.toml", "ward,sex,weight,ap", "read as in the last import", 80},
 		{"without an unread column", "named.toml", "weight,sex,ap", "read as in the last import", 80},
 		{"the home's own is deleted", table.MappingFile, "weight,sex,ap,age", "no longer exists", 160},
-		{"a conversion would be lost", "named.toml", "weight,age", `the column "weight" would no longer be converted`, 0},
+		{"the wrong column would be read", "named.toml", "weight,age", `the column "weight" would no longer be converted`, 0},
 		{"in another spelling", "named.toml", "Weight,ap", `the column "Weight" would no longer be converted`, 0},
 		{"a recoding would be lost", "named.toml", "sex,ap", `the column "sex" would no longer be converted`, 0},
 	} {
@@ -188,23 +188,23 @@ func TestPredictReadsByTheMappingOfTheLastImport(t *testing.T) {
 	const model = `{"question": "lm(y ~ weight)", "scale": "value", "outcome": {"variable": "y"},
 		"coefficients": [{"name": "weight", "factors": [{"variable": "weight"}], "estimate": 1}],
 		"dictionary": {"variables": [{"name": "weight", "range": [0, 500]}]}}`
-	const mapping = "file = 'export.csv'\npatient = 'id'\n[column]\nweight = 'weight * pounds'\ny = 'Result'\n"
+	const mapping = "file = 'export.csv'\npatient = 'id'\n[column]\nweight = 'kg'\ny = 'Result'\n"
 
 	for _, c := range []struct {
 		name, own, patients string
 		code                int
 		want                []string
 	}{
-		{"all columns", "", "id,weight,pounds,Result\n1,160,0.5,3", exitOK, []string{",80\n", "by the mapping ", "named.toml"}},
-		{"only the inputs", "", "weight,pounds\n160,0.5", exitOK, []string{",80\n", "named.toml"}},
-		{"a conversion would be lost", "", "id,weight\n1,160", exitInput, []string{`lacks the column "pounds"`, "standard input"}},
+		{"all columns", "", "id,weight,kg,Result\n1,160,80,3", exitOK, []string{",80\n", "by the mapping ", "named.toml"}},
+		{"only the inputs", "", "weight,kg\n160,80", exitOK, []string{",80\n", "named.toml"}},
+		{"a conversion would be lost", "", "id,weight\n1,160", exitInput, []string{`lacks the column "kg"`, "--plain"}},
 		{"the home's own", "row = 'all'", "id,weight\n1,160", exitOK, []string{",160\n", "no longer applies", "read by the home's table.toml"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			w := newTableHome(t)
 			w.write("model.json", model)
 			w.write("named.toml", mapping)
-			w.write("export.csv", "id,weight,pounds,Result\n1,150,0.5,2\n2,170,0.5,4\n")
+			w.write("export.csv", "id,weight,kg,Result\n1,150,75,2\n2,170,85,4\n")
 			w.addData("named.toml")
 			if c.own != "" {
 				w.write(table.MappingFile, c.own)
@@ -219,26 +219,4 @@ func TestPredictReadsByTheMappingOfTheLastImport(t *testing.T) {
 			w.expect(out.String(), c.want...)
 		})
 	}
-}
-
-func TestPredictPrintsACommandForEachReading(t *testing.T) {
-	w := newTableHome(t)
-	w.write("model.json", `{"question": "lm(y ~ weight)", "scale": "value", "outcome": {"variable": "y"},
-		"coefficients": [{"name": "weight", "factors": [{"variable": "weight"}], "estimate": 1}],
-		"dictionary": {"variables": [{"name": "weight", "range": [40, 120]}]}}`)
-	w.write("named.toml", "file = 'export.csv'\ncolumn.weight = 'weight / 2'\n")
-	w.write("export.csv", "weight,y\n150,2\n170,4\n")
-	w.addData("named.toml")
-	w.write("new.csv", "weight,y\n100,1\n"+strings.Repeat("70,1\n", 10))
-
-	var refusal, scored strings.Builder
-	args := []string{"predict", filepath.Join(w.dir, "new.csv"), "--home", w.dir, "--model", filepath.Join(w.dir, "model.json")}
-	if code := execute(t.Context(), args, &refusal, &refusal); code != exitInput {
-		t.Fatalf("exit code %d, want %d", code, exitInput)
-	}
-	w.expect(refusal.String(), "10 of its 11 rows", "hospital-node predict - --home=")
-
-	_, command, _ := strings.Cut(refusal.String(), "like the export:\n  hospital-node ")
-	execute(t.Context(), strings.Fields(command), &scored, &scored)
-	w.expect(scored.String(), "100,1,50\n")
 }

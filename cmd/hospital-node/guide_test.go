@@ -95,7 +95,7 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	r.expect(r.printed["predict"], `500 of 500 patients have a prediction: probability p of readmitted = yes`)
 	r.expect(r.printed["keys make"], `epoch 2 with a Paillier key of 512 bits that nobody holds`)
 	r.expect(r.printed["study results"], `(?s)A neural network predicts readmitted = yes with an AUC of .*Chur's patients alone has .*accuracy`)
-	r.expect(r.path("scored.csv"), `prediction,replaced\n.*,0\.\d+,no\n`)
+	r.expect(r.path("scored.csv"), `prediction,replaced,replaced_inputs,filled\n.*,0\.\d+,no,,`)
 	for _, home := range []string{"aachen", "chur", "dresden"} {
 		results := filepath.Join("results", "readmission", "results.json")
 		await.Until(t, home+" has the results", func() bool { return cli.Exists(r.path(home, results)) })

@@ -1,32 +1,50 @@
 package main
 
 import (
+	"fmt"
+	"io"
+	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
-	"consilium/internal/test/long"
+	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/modelcmd"
+	"consilium/model/table"
 )
 
-func TestPredictMarksAUnitThatTheFileDoesNotShow(t *testing.T) {
-	long.SkipIfShort(t)
-	t.Parallel()
+func TestPredictNeverChoosesAUnit(t *testing.T) {
+	const rows = "weight,y\n100,1\n"
+	for _, mapping := range []string{"named.toml", table.MappingFile} {
+		w := newTableHome(t)
+		w.write("model.json", `{"question": "lm(y ~ weight)", "scale": "value", "outcome": {"variable": "y"},
+			"coefficients": [{"name": "weight", "factors": [{"variable": "weight"}], "estimate": 1}],
+			"dictionary": {"variables": [{"name": "weight", "range": [40, 120]}]}}`)
+		w.write(mapping, "file = 'export.csv'\ncolumn.weight = 'weight / 2'\n")
+		w.write("export.csv", "weight,y\n150,2\n170,4\n")
+		w.addData(mapping)
+		w.write("new.csv", rows)
 
-	w := newWorkspace(t, "guide")
-	w.write("model.json", `{"question": "lm(y ~ weight)", "scale": "value", "outcome": {"variable": "y"},
-		"network": {"columns": [{"name": "weight", "factors": [{"variable": "weight"}], "mean": 0, "sd": 1}], "weights": [0, 1]},
-		"dictionary": {"variables": [{"name": "weight", "range": [40, 190]}]}}`)
-	w.write("export.csv", "age,Weight\n"+strings.Repeat("50,160\n", 20))
-	w.write("named.toml", "file = 'export.csv'\ncolumn.weight = 'Weight / 2'\n")
-	w.run(exitOK, "init --home bern --outbound")
-	w.run(exitOK, "data add named.toml --home bern")
+		run := func(args ...string) (string, error) {
+			var out strings.Builder
+			cmd := modelcmd.NewPredict(&cli.App{Stdin: strings.NewReader(rows), Stdout: &out, Stderr: io.Discard})
+			cmd.SetArgs(args)
+			cmd.SilenceErrors, cmd.SilenceUsage = true, true
+			err := cmd.ExecuteContext(t.Context())
+			return out.String(), err
+		}
+		for _, file := range []string{filepath.Join(w.dir, "new.csv"), cli.StdinName} {
+			out, refusal := run(file, "--home", w.dir, "--model", filepath.Join(w.dir, "model.json"))
+			commands := regexp.MustCompile(`\n  hospital-node predict (.*)`).FindAllStringSubmatch(fmt.Sprint(refusal), -1)
+			if out != "" || len(commands) != 2 {
+				t.Fatalf("%s by %s: got %q and %v, want a refusal with two commands", file, mapping, out, refusal)
+			}
 
-	const predict = "predict new.csv --model model.json --home bern"
-	w.write("new.csv", "age,weight\n50,100\n")
-	w.expect(w.run(exitOK, predict), "prediction,replaced\n50,100,100,yes", "predict - ", "restore the header Weight", "--mapping ")
-
-	w.write("new.csv", "age,Weight\n50,100\n")
-	w.expect(w.run(exitOK, predict+" --mapping named.toml"), "prediction\n50,100,50\n")
-
-	w.write("new.csv", "age,weight\n50,60\n") // converted, it would be out of range
-	w.expect(w.run(exitOK, predict), "prediction\n50,60,60\n")
+			for i, want := range []string{"\n100,1,50\n", "\n100,1,100\n"} {
+				if out, err := run(strings.Fields(commands[i][1])...); !strings.HasSuffix(out, want) {
+					t.Errorf("%s: got %q and %v, want %q", commands[i][1], out, err, want)
+				}
+			}
+		}
+	}
 }

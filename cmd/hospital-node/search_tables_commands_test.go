@@ -152,8 +152,8 @@ func (e *episode) checkModel(demo commandOutput) error {
 	return cmp.Or(err, e.checkNamedMapping(), e.checkCutoffs(answer.Model.Dictionary, answer.Model.Network))
 }
 
-// checkNamedMapping imports the first hospital's table with the age in quarters, by a mapping that converts it. Its home must then predict
-// for that file what the model predicts for the true values.
+// checkNamedMapping imports the first hospital's table with the age in quarters, by a mapping that converts it. Its home must then ask for
+// the unit, and by that mapping predict what the model predicts for the true values.
 func (e *episode) checkNamedMapping() error {
 	age := e.Columns[0]
 	rows := e.Rows(0)
@@ -163,12 +163,15 @@ func (e *episode) checkNamedMapping() error {
 
 	want, errOfTruth := e.run("predict", e.files[0], "--model", "model")
 	added, errOfImport := e.run("data", "add", mapping, "--home", e.dir)
-	got, err := e.run("predict", file, "--model", "model", "--home", e.dir)
+	if out, err := e.run("predict", file, "--model", "model", "--home", e.dir); err == nil && out.refusal == nil {
+		return errors.New("predict chooses a unit")
+	}
+	got, err := e.run("predict", file, "--model", "model", "--home", e.dir, "--mapping", mapping)
 	if err := cmp.Or(errOfTruth, errOfImport, added.refusal, err, got.refusal); err != nil {
 		return onPath("with a named mapping", err)
 	}
 	if !slices.Equal(got.Predictions, want.Predictions) {
-		return errors.New("a home does not predict by the mapping of its last import")
+		return errors.New("a home does not predict by the mapping that is named")
 	}
 	return nil
 }

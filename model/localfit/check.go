@@ -63,7 +63,11 @@ func sample(m *fitted.Model, t *table.Table) *table.Table {
 		}
 		t = t.Select(func(row int) bool { return first[t.Subjects[row]] == row })
 	}
+	return thin(t)
+}
 
+// thin returns at most maxPatients evenly spaced rows.
+func thin(t *table.Table) *table.Table {
 	stride := 1 + t.Rows/maxPatients
 	return t.Select(func(row int) bool { return row%stride == 0 })
 }

@@ -17,6 +17,7 @@ const (
 
 // Scales finds the measurements whose values nearly all lie to one side of the model's centre, and far from it. It needs no outcome.
 func Scales(m *fitted.Model, t *table.Table) (findings []Finding) {
+	t = thin(t)
 	for _, c := range m.Network.Columns {
 		v := m.Dictionary.Find(c.Factors[0].Variable)
 		if len(c.Factors) > 1 || c.Factors[0] != (fitted.Factor{Variable: v.Name}) {

@@ -68,10 +68,18 @@ func IsAtBottom(t *table.Table, variable string) bool {
 	)
 
 	v := t.Dictionary.Find(variable)
-	values := slices.DeleteFunc(slices.Clone(t.Columns[variable]), math.IsNaN)
-	if v.Levels != nil || v.Date || len(values) < minValues {
+	if v.Levels != nil || v.Date {
 		return false
 	}
-	largest := slices.Max(values)
-	return largest > slices.Min(values) && largest-v.Range[0] < minReach*(v.Range[1]-v.Range[0])
+
+	present, least, largest := 0, math.Inf(1), math.Inf(-1)
+	for _, x := range t.Columns[variable] {
+		if x-v.Range[0] >= minReach*(v.Range[1]-v.Range[0]) {
+			return false
+		}
+		if !math.IsNaN(x) {
+			present, least, largest = present+1, min(least, x), max(largest, x)
+		}
+	}
+	return present >= minValues && largest > least
 }

@@ -1,5 +1,7 @@
 package table
 
+import "context"
+
 // This file has the options of the table reader that no table.toml sets.
 
 // Options extends a table's mapping. With the zero value a table is read as its dictionary and table.toml say.
@@ -40,6 +42,19 @@ type Options struct {
 	Events []string
 	// Tolerance is set for a network with tolerant = TRUE or adaptive = TRUE. Unlike Training, it changes values.
 	Tolerance *Tolerance
+
+	isNew bool            // see [ReadNew]
+	only  string          // see [Layout.ReadAlso]
+	ctx   context.Context // ends the reading of a large file; may be nil
+}
+
+// interruption returns the error of a cancelled reading. It looks only once in many steps, such as rows.
+func (o *Options) interruption(step int) error {
+	const stepsPerLook = 4096
+	if o.ctx == nil || (step+1)%stepsPerLook != 0 {
+		return nil
+	}
+	return o.ctx.Err()
 }
 
 // NoRange is the range of every number in a draft [Options.WithoutRanges].

@@ -41,7 +41,13 @@ func (m *Mapping) sheet(ctx context.Context, d *Dictionary) (*sheet, error) {
 	if err != nil {
 		return nil, err
 	}
-	s, err := newSheetFor(data, m, d)
+
+	// A node that stops must not take that for a fault of a study's snapshot.
+	own := *m
+	if m.Stored == NotStored {
+		own.Options.ctx = ctx
+	}
+	s, err := newSheetFor(data, &own, d)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", m.Source(), err)
 	}

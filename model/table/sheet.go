@@ -56,6 +56,8 @@ type sheet struct {
 	listing  *folder.Listing // nil unless a folder has just been listed
 	ctx      context.Context // of the call that loaded the file, which ends the search for its images; nil for [Read]
 
+	interruption func(step int) error // see [Options.interruption]; may be nil
+
 	visited func(cells [][]byte) // called with every row that eachPatientRow visits, unless nil
 	formats map[int]*cellFormats // results of the first reading, by column
 	ragged  *raggedRows          // found in the first reading
@@ -84,6 +86,7 @@ func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 		return nil, err
 	}
 
+	s.interruption = given.Options.interruption
 	err = s.classifyRows(m)
 	s.sharers = s.patients
 	if err == nil && given.IsListing() {
@@ -115,6 +118,9 @@ func (s *sheet) walk(visit func(index, line int, cells [][]byte)) error {
 		line, err := reader.next()
 		if errors.Is(err, io.EOF) {
 			return nil
+		}
+		if err == nil && s.interruption != nil {
+			err = s.interruption(index)
 		}
 		if err != nil {
 			return err

@@ -48,7 +48,9 @@ func (s *sheet) classifyRows(m *Mapping) error {
 	for _, c := range candidates {
 		c.isRounded = s.roundsPatients(m, c.at)
 	}
-	s.recordNumbers = s.recordNumberCandidates()
+	if !m.Options.isNew {
+		s.recordNumbers = s.recordNumberCandidates()
+	}
 
 	// Whether a row is a total or a remark shows only in comparison with the others. So this pass gives provisional roles, and keeps the
 	// suspects and the positions of the last rows for markSummaries.
@@ -62,6 +64,9 @@ func (s *sheet) classifyRows(m *Mapping) error {
 		line, err := reader.next()
 		if errors.Is(err, io.EOF) {
 			break
+		}
+		if err == nil {
+			err = m.Options.interruption(len(s.roles))
 		}
 		if err != nil {
 			return err

@@ -59,6 +59,13 @@ func decode(data []byte, name string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// The usual file needs no copy.
+	used, isMarked := describeEncoding(data, name)
+	if text := bytes.TrimPrefix(data, []byte("\ufeff")); used == "UTF-8" && utf8.Valid(text) && !isBinary(text) {
+		return text, nil
+	}
+
 	var decoder transform.Transformer = named.NewDecoder()
 	if named == unicode.UTF8 { // its decoder would replace what the validator has to see
 		decoder = transform.Nop
@@ -66,7 +73,6 @@ func decode(data []byte, name string) ([]byte, error) {
 
 	text, _, err := transform.Bytes(transform.Chain(unicode.BOMOverride(decoder), encoding.UTF8Validator), data)
 	isInvalid := err != nil
-	used, isMarked := describeEncoding(data, name)
 	if used != "UTF-8" { // other decoders replace what they cannot read
 		text, _, isInvalid = bytes.Cut(text, []byte("\ufffd"))
 	}

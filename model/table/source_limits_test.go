@@ -1,12 +1,17 @@
 package table
 
 import (
+	"archive/zip"
 	"bytes"
 	"compress/gzip"
+	"context"
+	"errors"
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
 
@@ -73,5 +78,44 @@ func TestAdviceNamesTheFile(t *testing.T) {
 		if _, err := newSheet([]byte(c.begins), &Mapping{File: c.file}); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v, want an error with %q", c.file, err, c.want)
 		}
+	}
+}
+
+// It is not parallel, since it counts the allocations of the whole process.
+func TestAPackedTableIsRefusedBeforeItFillsTheMemory(t *testing.T) {
+	long.SkipIfShort(t)
+
+	var member, archive bytes.Buffer
+	w := gzip.NewWriter(&member)
+	_, err := w.Write(bytes.Repeat([]byte(strings.Repeat("1,", 511)+"1\n"), 1<<10))
+	require.NoError(t, errors.Join(err, w.Close()))
+
+	z := zip.NewWriter(&archive)
+	_, err = z.CreateRaw(&zip.FileHeader{Name: "export.csv", Method: zip.Deflate, UncompressedSize64: MostBytes + 1})
+	require.NoError(t, errors.Join(err, z.Close()))
+
+	for name, packed := range map[string][]byte{"export.csv.gz": bytes.Repeat(member.Bytes(), 2<<10), "export.zip": archive.Bytes()} {
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		_, _, err := Read(packed, &Mapping{File: name}, &Dictionary{})
+		runtime.ReadMemStats(&after)
+
+		if err == nil || !strings.HasPrefix(err.Error(), name) || !strings.Contains(err.Error(), "1 GB, which is the limit: export") {
+			t.Errorf("got %v, want %s, the limit and the next step", err, name)
+		}
+		if allocated := after.TotalAlloc - before.TotalAlloc; allocated > MostBytes/2 {
+			t.Errorf("%s: the refusal has allocated %d bytes", name, allocated)
+		}
+	}
+}
+
+func TestAnInterruptionEndsTheReading(t *testing.T) {
+	d, m := parse(t, crpOnly, "")
+	m.Options.Loaded = []byte("crp\n" + strings.Repeat("1\n", 10_000))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	if _, _, err := Open(ctx, m, d); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want the interruption", err)
 	}
 }

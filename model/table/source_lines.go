@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/csv"
 	"errors"
+	"math"
 	"slices"
 	"strconv"
 
@@ -29,7 +30,10 @@ type Line struct {
 
 // ReadLines splits a table into the rows of its patients, including those that row in table.toml leaves out. m says how the file is
 // written, and ReadLines guesses the rest. Columns need no names.
-func ReadLines(data []byte, m *Mapping) (*Lines, error) {
+func ReadLines(data []byte, m *Mapping) (*Lines, error) { return ReadFirstLines(data, m, math.MaxInt) }
+
+// ReadFirstLines is ReadLines for at most that many rows.
+func ReadFirstLines(data []byte, m *Mapping, rows int) (*Lines, error) {
 	s, err := newSheet(data, m)
 	if nameless := (*namelessError)(nil); errors.As(err, &nameless) {
 		numbered := *m
@@ -44,7 +48,7 @@ func ReadLines(data []byte, m *Mapping) (*Lines, error) {
 
 	l := &Lines{Head: s.textBetween(position{line: 1}, s.start), Separator: s.separator, Names: s.names}
 	reader := s.readFrom(s.body)
-	for _, role := range s.roles {
+	for _, role := range s.roles[:min(len(s.roles), rows)] {
 		from := reader.position()
 		if _, err := reader.next(); err != nil {
 			return nil, err

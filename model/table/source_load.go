@@ -8,7 +8,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 
 	"consilium/internal/base/account"
@@ -22,6 +21,8 @@ const (
 	MostColumns = 10_000
 	MostLine    = 1 << 20 // bytes between two line ends
 	MostLevels  = 10_000  // of a category
+
+	maxValues = 200_000_000 // rows times the columns that are used; each takes 8 bytes
 )
 
 // Load returns the table's text from the file, or from the command's output. The command's standard error goes to that of this
@@ -104,7 +105,8 @@ func readAll(r io.Reader, size int) ([]byte, error) {
 	lines := &lineLimits{}
 	for {
 		if len(data) == cap(data) {
-			data = slices.Grow(data, len(data)/2)
+			// Few steps, since the outgrown buffers stay in memory for a while. The part that is never filled takes none.
+			data = append(make([]byte, 0, min(4*len(data), MostBytes+1)), data...)
 		}
 		n, err := r.Read(data[len(data):min(cap(data), len(data)+1<<20)])
 		data = data[:len(data)+n]

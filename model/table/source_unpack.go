@@ -3,14 +3,15 @@ package table
 import (
 	"archive/zip"
 	"bytes"
-	"compress/flate"
-	"compress/gzip"
 	"errors"
 	"fmt"
 	"io"
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/klauspost/compress/flate"
+	"github.com/klauspost/compress/gzip"
 
 	"consilium/internal/base/words"
 )
@@ -162,7 +163,14 @@ func unpack(data []byte, m *Mapping) ([]byte, error) {
 }
 
 func ungzip(data []byte) ([]byte, error) {
-	data, err := readAll(&gzipMembers{data: data, source: bytes.NewReader(data)}, 0)
+	// A gzip file does not state its size reliably, so a first pass measures it without keeping anything.
+	size, err := io.Copy(io.Discard, io.LimitReader(&gzipMembers{data: data, source: bytes.NewReader(data)}, MostBytes+1))
+	if size > MostBytes {
+		err = errTooLarge(0)
+	} else if err == nil {
+		data, err = readAll(&gzipMembers{data: data, source: bytes.NewReader(data)}, int(size))
+	}
+
 	if corrupt := flate.CorruptInputError(0); errors.As(err, &corrupt) || errors.Is(err, io.ErrUnexpectedEOF) ||
 		errors.Is(err, gzip.ErrChecksum) || errors.Is(err, gzip.ErrHeader) {
 		return nil, errors.New("it is compressed by gzip, and damaged or incomplete: copy it again")
@@ -241,13 +249,15 @@ func unzip(data []byte) ([]byte, error) {
 			OneLine(strings.Join(names[:min(len(names), 5)], ", ")))
 	case tables[0].Flags&1 != 0: // the flag of encryption
 		return nil, errors.New("it is a zip archive with a password: unpack it")
+	case tables[0].UncompressedSize64 > MostBytes: // package zip fails on a file that is larger than it states
+		return nil, fmt.Errorf("%s in the zip archive: %w", OneLine(names[0]), errTooLarge(0))
 	}
 	r, err := tables[0].Open()
 	if err != nil {
 		return nil, fmt.Errorf("it is a zip archive, and cannot be unpacked: %w", err)
 	}
 	defer r.Close()
-	if data, err = readAll(r, 0); err != nil {
+	if data, err = readAll(r, int(tables[0].UncompressedSize64)); err != nil {
 		return nil, fmt.Errorf("%s in the zip archive: %w", OneLine(names[0]), err)
 	}
 	return data, nil

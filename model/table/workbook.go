@@ -42,6 +42,7 @@ func openWorkbook(data []byte, m *Mapping, d *Dictionary) (s *sheet, err error) 
 		return nil, err
 	}
 	defer book.file.Close()
+	book.options = m.Options
 	book.isUncorrected = m.Options.Rules.Lack(Corrections) || m.Stored == BegunEarlier
 
 	name, findings, err := book.chooseSheet(m, d)
@@ -135,6 +136,10 @@ func (b *workbook) read(sheet string, limit int) (*grid, error) {
 	size := 0
 	end := 0
 	for i := range g.rows {
+		if err := b.options.interruption(i); err != nil {
+			return nil, err
+		}
+
 		var cells []string
 		more := rows.Next()
 		if more {

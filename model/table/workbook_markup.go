@@ -46,7 +46,11 @@ func (p *workbookPackage) inspect(sheet string, sharedStrings, limit int) (*grid
 	m := &markup{book: p, grid: g, strings: sharedStrings, computed: map[int]bool{}}
 	decoder := newDecoder(r)
 	begun := false
-	for limit == 0 || m.at.line <= limit {
+	for step := 0; limit == 0 || m.at.line <= limit; step++ {
+		if err := p.options.interruption(step); err != nil {
+			return nil, err
+		}
+
 		token, err := decoder.Token()
 		if errors.Is(err, io.EOF) && begun {
 			break

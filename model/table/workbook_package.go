@@ -29,6 +29,8 @@ type workbookPackage struct {
 
 	is1904  bool    // its days count from 1904, and not from 1900
 	formats []shown // by cell style
+
+	options Options // for their interruption
 }
 
 func damagedWorkbook(format string, args ...any) error {
@@ -137,7 +139,9 @@ func verifyParts(data []byte, archive *zip.Reader) error {
 		if size += min(f.UncompressedSize64, MostBytes+1); size > MostBytes {
 			return fmt.Errorf("unpacked, %w", errTooLarge(0))
 		}
+	}
 
+	for _, f := range archive.File {
 		r, err := f.Open()
 		if err == nil {
 			_, err = io.Copy(io.Discard, r)

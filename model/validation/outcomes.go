@@ -45,7 +45,8 @@ type outcomes struct {
 // file is a table of new patients for a model.
 type file struct {
 	model   *fitted.Model
-	data    []byte
+	layout  *table.Layout
+	unused  []string // the headers that the model does not read
 	mapping table.Mapping
 }
 
@@ -65,17 +66,12 @@ func (f file) readOutcomes() (outcomes, error) {
 // findColumns maps the outcome's variables to headers such as "Stay (days)", and returns these. The model's file has no label of its
 // outcome, and no unit of a compared one, so the reader alone would not take them.
 func (f *file) findColumns() (headers []string, err error) {
-	_, report, _, err := table.ReadWithLayout(f.data, &f.mapping, f.model.Dictionary)
-	if err != nil {
-		return nil, err
-	}
-
 	mapped := map[string]string{}
 	maps.Copy(mapped, f.mapping.Column)
 	f.mapping.Column = mapped
 	for _, name := range OutcomeOf(f.model).Names() {
 		pair := func(name string) table.HeadingMatch {
-			return table.PairHeadings([]table.SoughtVariable{{Name: name, Unit: f.model.Outcome.Unit}}, report.Unused, table.OtherUnit)[0]
+			return table.PairHeadings([]table.SoughtVariable{{Name: name, Unit: f.model.Outcome.Unit}}, f.unused, table.OtherUnit)[0]
 		}
 		match := pair(name)
 		twin := pair(table.WithoutTwinNumber(name))
@@ -83,10 +79,10 @@ func (f *file) findColumns() (headers []string, err error) {
 		switch _, isMapped := mapped[name]; {
 		case isMapped, match.Closeness <= table.FoldedName && !match.IsAmbiguous:
 		case match.Closeness <= table.Overqualified && !match.IsAmbiguous:
-			mapped[name] = report.Unused[match.Columns[0]]
+			mapped[name] = f.unused[match.Columns[0]]
 			headers = append(headers, mapped[name])
 		case twin.Closeness <= table.Overqualified, twin.Closeness == table.OtherUnit:
-			return nil, fmt.Errorf("%q may not be its column; if it is, write column.%s = %[1]q in a table.toml", report.Unused[twin.Columns[0]], name)
+			return nil, fmt.Errorf("%q may not be its column; if it is, write column.%s = %[1]q in a table.toml", f.unused[twin.Columns[0]], name)
 		}
 	}
 	return headers, nil
@@ -94,13 +90,11 @@ func (f *file) findColumns() (headers []string, err error) {
 
 // read reads one more variable beside the model's own, which keep their columns.
 func (f file) read(v table.Variable) (*table.Table, error) {
-	d := *f.model.Dictionary
-	if d.Find(v.Name) != nil {
+	if f.model.Dictionary.Find(v.Name) != nil {
 		return nil, fmt.Errorf("the model also uses %s to predict", v.Name)
 	}
-	d.Variables = append(slices.Clone(d.Variables), v)
 
-	t, report, _, err := table.ReadWithLayout(f.data, &f.mapping, &d)
+	t, report, err := f.layout.ReadAlso(&f.mapping, v)
 	if err != nil {
 		return nil, err
 	}
@@ -157,8 +151,8 @@ func (f file) readClasses(name, level string, isEvent bool) (outcomes, error) {
 func (f file) findOtherValues(name, level string) (others []string, err error) {
 	recode := f.mapping.Recode[name]
 	f.mapping.Recode = maps.Clone(f.mapping.Recode)
-	delete(f.mapping.Recode, name) // free text cannot be recoded
-	t, err := f.read(table.Variable{Name: name, Text: true, File: []string{}})
+	delete(f.mapping.Recode, name) // it is applied below
+	t, err := f.read(table.Variable{Name: name, Identifier: true})
 	if err != nil {
 		return nil, err
 	}

@@ -45,14 +45,14 @@ type Numeric struct {
 	RSquared result.Number `json:"r.squared"` // against the mean of these rows; not finite if they are all equal
 }
 
-// Of scores the predictions for the rows of a file. It returns nil if the file has no outcomes, or if the model is no nnet of a binary or
-// numeric outcome.
-func Of(m *fitted.Model, data []byte, mapping table.Mapping, predictions []float64) *Score {
+// Of scores the predictions for the rows of a file, whose columns in unused the model has not read. It returns nil if the file has no
+// outcomes, or if the model is no nnet of a binary or numeric outcome.
+func Of(m *fitted.Model, layout *table.Layout, unused []string, mapping table.Mapping, predictions []float64) *Score {
 	if m.Network == nil || m.Scale != fitted.Probability && m.Scale != fitted.Value {
 		return nil
 	}
 
-	f := file{m, data, mapping}
+	f := file{m, layout, unused, mapping}
 	var found outcomes
 	headers, err := f.findColumns()
 	if err == nil {
@@ -76,7 +76,7 @@ func (s *Score) compute(found outcomes, predictions []float64, event fitted.Outc
 		return errors.New("its column changes which rows are read as patients")
 	}
 
-	var observed, predicted []float64
+	observed, predicted := found.values[:0], make([]float64, 0, len(predictions))
 	for row, y := range found.values {
 		if !math.IsNaN(y + predictions[row]) {
 			observed = append(observed, y)

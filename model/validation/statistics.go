@@ -3,7 +3,6 @@ package validation
 import (
 	"math"
 	"slices"
-	"sort"
 
 	"consilium/model"
 	"consilium/model/analysis/result"
@@ -60,10 +59,16 @@ func deLong(events, risks []float64) (auc float64, interval []float64) {
 
 // meanPlacement returns the mean share of the sorted others that lie below a risk, with the variance of that mean. Ties count half.
 func meanPlacement(risks, others []float64) (mean, variance float64) {
+	// The risks are sorted too, so both bounds only move up.
 	placements := make([]float64, len(risks))
+	below, upTo := 0, 0
 	for i, risk := range risks {
-		below := sort.SearchFloat64s(others, risk)
-		upTo := sort.Search(len(others), func(j int) bool { return others[j] > risk })
+		for below < len(others) && others[below] < risk {
+			below++
+		}
+		for upTo < len(others) && others[upTo] <= risk {
+			upTo++
+		}
 		placements[i] = float64(below+upTo) / float64(2*len(others))
 	}
 

@@ -257,7 +257,7 @@ class Answer:
                 with open(model[1], "w", encoding="utf-8") as file:
                     json.dump(self.raw["model"], file)
             at = [] if time is None else ["--time", repr(float(time))]
-            report = self._program("predict", "-", *model, *at, text=text)
+            report = self._program("predict", "-", "--plain", *model, *at, text=text)
         found, levels = report["predictions"], report.get("levels")
         if levels:
             found = [None if index is None else levels[int(index)] for index in found]

@@ -179,7 +179,7 @@ predict.consilium_answer <- function(object, newdata, type = c("link", "response
   }
 
   text <- utils::capture.output(write.csv(newdata, row.names = FALSE, na = ""))
-  found <- run(object$program, c("predict", "-", object$where, if (!is.null(time)) c("--time", format(time, digits = 15))), text)
+  found <- run(object$program, c("predict", "-", "--plain", object$where, if (!is.null(time)) c("--time", format(time, digits = 15))), text)
   p <- vapply(found$predictions, or_na, 0)
   if (length(p) != NROW(newdata)) { # an older node skips rows without values
     fail("failed", sprintf("the node returned %d predictions for %d rows: remove the rows without any value", length(p), NROW(newdata)))

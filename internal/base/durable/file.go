@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 )
 
@@ -19,6 +21,20 @@ type File struct {
 	Name string
 	Data []byte
 	More [][]byte // follows Data, so that large content need not be copied together
+
+	Stream iter.Seq[[]byte] // replaces both, for content that is never in memory as a whole
+}
+
+func (file File) writeTo(f *os.File) error {
+	if file.Stream == nil {
+		file.Stream = slices.Values(append([][]byte{file.Data}, file.More...))
+	}
+	for piece := range file.Stream {
+		if err := write(f, piece); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // WriteFiles replaces files of one folder, in this order. It waits for the disk twice,
@@ -56,10 +72,8 @@ func writeTemporary(file File, mode fs.FileMode) (name string, err error) {
 		return "", err
 	}
 	err = f.Chmod(mode)
-	for _, piece := range append([][]byte{file.Data}, file.More...) {
-		if err == nil {
-			err = write(f, piece)
-		}
+	if err == nil {
+		err = file.writeTo(f)
 	}
 	if err == nil {
 		err = Sync(f)

@@ -15,6 +15,12 @@ const maxLinks = 40 // as in Linux
 // writes into pipes, character devices and the process's own output, and replaces a regular file as [WriteFile] does. Folders,
 // sockets and block devices are refused.
 func WriteThrough(name string, data []byte, mode fs.FileMode) error {
+	return File{Name: name, Data: data}.WriteThrough(mode)
+}
+
+// WriteThrough is the function [WriteThrough] for content that may come in pieces.
+func (file File) WriteThrough(mode fs.FileMode) error {
+	name := file.Name
 	info, err := os.Stat(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
@@ -22,14 +28,12 @@ func WriteThrough(name string, data []byte, mode fs.FileMode) error {
 
 	switch own := ownOutput(info); {
 	case own != nil:
-		_, err := own.Write(data)
-		return err
+		return file.writeTo(own)
 	case info == nil || info.Mode().IsRegular():
-		target, err := Target(name)
-		if err != nil {
+		if file.Name, err = Target(name); err != nil {
 			return err
 		}
-		return WriteFile(target, data, mode)
+		return WriteFiles(mode, file)
 	case info.Mode()&(fs.ModeNamedPipe|fs.ModeCharDevice) == 0:
 		return fmt.Errorf("write %s: it is a folder, a socket or a disk: name a file", name)
 	}
@@ -38,8 +42,7 @@ func WriteThrough(name string, data []byte, mode fs.FileMode) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.Write(data)
-	return errors.Join(err, f.Close())
+	return errors.Join(file.writeTo(f), f.Close())
 }
 
 // ownOutput returns standard output or standard error if that is the file, and otherwise nil. A shell may have redirected it to a

@@ -47,12 +47,18 @@ func Inputs(m *table.Mapping, variable string, headers []string) []string {
 	return nil
 }
 
-// linesOf splits a file into cells. Its Names are those of the file itself, or numbers if it has none. An unreadable file has none.
-func linesOf(rows []byte, m table.Mapping) *table.Lines {
+// sampledRows is the number of rows that show how a file writes its numbers.
+const sampledRows = 10_000
+
+func headersOf(rows []byte, m table.Mapping) []string { return linesOf(rows, m, 0).Names }
+
+// linesOf splits the first rows of a file into cells. Its Names are those of the file itself, or numbers if it has none. An
+// unreadable file has none.
+func linesOf(rows []byte, m table.Mapping, count int) *table.Lines {
 	m.Columns = nil
 	m.Patient = "none" // the column may be gone
 	m.Row = ""
-	lines, err := table.ReadLines(rows, &m)
+	lines, err := table.ReadFirstLines(rows, &m, count)
 	if err != nil {
 		return &table.Lines{}
 	}
@@ -162,7 +168,7 @@ func quoteAll(headers []string) string {
 // cannot be read.
 func Unknown(m *table.Mapping, names []string) []string {
 	rows, _ := os.ReadFile(m.Path())
-	headers := linesOf(rows, *m).Names
+	headers := headersOf(rows, *m)
 	if len(headers) == 0 {
 		return nil
 	}

@@ -28,7 +28,7 @@ func TestWhatAnExportWouldLose(t *testing.T) {
 	} {
 		m, err := table.ParseMapping([]byte(c.mapping))
 		require.NoError(t, err)
-		now := linesOf([]byte(c.export), table.Mapping{})
+		now := linesOf([]byte(c.export), table.Mapping{}, table.MostRows)
 
 		misfit := describeMisfit(m, before, now.Names)
 		changed := changedColumns(m, before, now)

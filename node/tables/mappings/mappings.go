@@ -7,7 +7,7 @@
 //     copy serves only if that file is gone;
 //  4. none.
 //
-// New patients skip the rule 3 if their file shows that it is in the dictionary's terms already.
+// For new patients, the caller first has to rule out [Last.Conversions].
 package mappings
 
 import (
@@ -41,8 +41,6 @@ type Choice struct {
 	Warning string         // that the mapping of the last import no longer applies, and why
 
 	Encoding string // of the export, unless the table.toml names it or it is UTF-8
-
-	Unclear *UnclearUnits // nil unless new patients are taken as they are, and may still need a conversion
 }
 
 // NameOf returns the Name of the table.toml at a path.
@@ -146,59 +144,68 @@ func (l Last) inherit(e Export) (Choice, error) {
 		return none, nil
 	}
 
-	command := "data add"
-	readPlain := fmt.Sprintf("import the values as they are:\n  hospital-node data add %s --plain --home %s", words.Shell(plain.Path()),
-		words.Shell(l.Home))
-	if e.Needed != nil {
-		command = "predict"
-		readPlain = "score the values as they are, by naming - as the file and giving it on standard input"
-	}
-
-	c, err := l.reread()
-	if copied := l.readCopy(); e.Needed != nil && errors.Is(err, fs.ErrPermission) && copied.Mapping != nil {
-		c, err = copied, nil // root may have named a file that the home's account cannot read, and the model was trained by the copy
-	}
+	c, err := l.rereadFor(e)
 	switch {
-	case err != nil:
-		return none, fmt.Errorf("%s of the last import cannot be used: %w\nCorrect it, name another one, or %s", describe(l.Name), err,
-			readPlain)
-	case c.Mapping == nil:
-		return none, nil
+	case err != nil, c.Mapping == nil:
+		return none, err
 	case l.Name == Own:
 		none.Warning = "the last import was read by the home's table.toml, which no longer exists"
 		return none, nil
 	}
 
-	c = e.withEncoding(c)
 	m := c.Mapping
-	m.File = plain.File
-	m.Folder = plain.Folder
-	m.Command = nil
-
-	stored, _ := os.ReadFile(l.Mapping.Path()) // a damaged snapshot must not keep its replacement out
-	imported := linesOf(stored, *l.Mapping)
-	before := imported.Names
-	now := linesOf(e.Rows, *m).Names
+	before := l.headers()
+	now := linesOf(e.Rows, *m, sampledRows)
 	used := onlyFor(m, e.Needed)
-	misfit := describeMisfit(used, before, now)
-	if misfit == "" || c.Changed && isRewrittenFor(now, m, l.Mapping) {
-		if e.Dictionary == nil {
-			return c, nil
+	misfit := describeMisfit(used, before, now.Names)
+	if misfit == "" || c.Changed && isRewrittenFor(now.Names, m, l.Mapping) {
+		if e.Needed != nil {
+			c = l.adapt(e, c, before, now)
 		}
-		return l.chooseTerms(e, c, imported)
+		return c, nil
 	}
 
-	none.Warning = fmt.Sprintf("%s of the last import no longer applies, because %s %s", describe(l.Name), plain.Source(), misfit)
-	if changed := changedColumns(used, before, linesOf(e.Rows, *plain)); changed != nil {
-		if e.Dictionary != nil {
-			if s := e.findSigns(used, *plain, imported); s.showDictionary() {
-				return l.takeAsItIs(e, c, *plain, s, before)
-			}
-		}
-		return none, fmt.Errorf("%s. Without it, %s would no longer be converted or recoded. Name a corrected mapping to `%s` (the "+
-			"last one is in %s), or %s", none.Warning, quoteAll(changed), command, l.copyPath(), readPlain)
+	gone := fmt.Sprintf("%s of the last import no longer applies, because %s %s", describe(l.Name), plain.Source(), misfit)
+	now = linesOf(e.Rows, *plain, table.MostRows)
+	if e.Needed == nil {
+		none.Warning = gone
+	} else {
+		none.Mapping, used = keepSpellings(used, *plain, now.Names)
+	}
+	if changed := changedColumns(used, before, now); changed != nil {
+		return none, fmt.Errorf("%s. Without it, %s would no longer be converted or recoded. Name a corrected mapping (the last one is in "+
+			"%s), or %s", gone, quoteAll(changed), l.copyPath(), l.advisePlain(e))
 	}
 	return none, nil
+}
+
+// rereadFor returns the mapping of the last import, for an export. Its Mapping is nil if there was none.
+func (l Last) rereadFor(e Export) (Choice, error) {
+	c, err := l.reread()
+	if copied := l.readCopy(); e.Needed != nil && errors.Is(err, fs.ErrPermission) && copied.Mapping != nil {
+		c, err = copied, nil // root may have named a file that the home's account cannot read, and the model was trained by the copy
+	}
+	if err != nil {
+		return c, fmt.Errorf("%s of the last import cannot be used: %w\nCorrect it, name another one, or %s", describe(l.Name), err,
+			l.advisePlain(e))
+	}
+	if c.Mapping == nil {
+		return c, nil
+	}
+
+	c = e.withEncoding(c)
+	c.Mapping.File = e.Found.Mapping.File
+	c.Mapping.Folder = e.Found.Mapping.Folder
+	c.Mapping.Command = nil
+	return c, nil
+}
+
+func (l Last) advisePlain(e Export) string {
+	if e.Needed != nil {
+		return "add --plain to score the values as they are"
+	}
+	return fmt.Sprintf("import the values as they are:\n  hospital-node data add %s --plain --home %s", words.Shell(e.Found.Mapping.Path()),
+		words.Shell(l.Home))
 }
 
 // onlyFor returns the part of a mapping that new patients need for some variables. If those are nil, that is the whole mapping.
@@ -217,6 +224,8 @@ func onlyFor(m *table.Mapping, variables []string) *table.Mapping {
 	}
 	return &part
 }
+
+func (l Last) ownPath() string { return filepath.Join(l.Home, Own) }
 
 func (l Last) copyPath() string { return filepath.Join(l.Mapping.Folder, table.MappingFile) }
 

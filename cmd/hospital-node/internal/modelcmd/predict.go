@@ -4,7 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"math"
+	"os"
+	"runtime"
+	"runtime/debug"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -28,12 +32,12 @@ type predictFlags struct {
 	program  string   // the command that trained the model in a demo
 	time     *float64 // nil: the hazard ratio, and not a risk
 	clip     bool
+	plain    bool
 	mapping  string
 	encoding string
 	typed    string // the flags, each after a blank
 
-	mappingWarning  string // that the mapping of the last import does not apply
-	hasUnclearUnits bool   // the patients may need that mapping all the same
+	mappingWarning string // that the mapping of the last import does not apply as it is
 }
 
 // predictReport is the result of predict.
@@ -49,12 +53,16 @@ type predictReport struct {
 	Low      []analysis.Number `json:"bound.low,omitempty"`
 	High     []analysis.Number `json:"bound.high,omitempty"`
 	Clipped  []bool            `json:"clipped,omitempty"`  // with --clip, for each row: its prediction rests on a clipped value
-	Replaced []bool            `json:"replaced,omitempty"` // for each row: its prediction rests on a replaced value, or on an unclear unit
+	Replaced []bool            `json:"replaced,omitempty"` // for each row: its prediction rests on a replaced value
 	Warnings []string          `json:"warnings,omitempty"`
 	// With more than two classes, a prediction is the index of the most probable of the Levels, from 0.
 	Levels        []string            `json:"levels,omitempty"`
 	Probabilities [][]analysis.Number `json:"probabilities,omitempty"` // for each level, of each row
 	File          string              `json:"file,omitempty"`
+
+	// For each row, the names of the inputs that were replaced, and of those that were filled in.
+	ReplacedInputs [][]string `json:"replaced_inputs,omitempty"`
+	Filled         [][]string `json:"filled,omitempty"`
 
 	Score *validation.Score `json:"score,omitempty"` // of a network, if the file has its outcome
 }
@@ -68,13 +76,13 @@ func NewPredict(a *cli.App) *cobra.Command {
 		Short: "Apply a fitted model to new patients",
 		Long: "Writes the rows of FILE with a further column, prediction: a probability, an expected value, a\n" +
 			"hazard ratio against the average patient, or a class with the probability of each. The file is read\n" +
-			"by the home's mapping, as in `data add`, and needs only the model's variables. A row with a value out\n" +
-			"of range, an unknown level or a text such as >10 gets no prediction, and is counted. The same holds\n" +
-			"for a missing value, unless the model was trained to accept those. A model of --outcome replaces\n" +
-			"such values instead, and marks their rows in a column replaced. Nothing leaves this machine.\n" +
+			"by the home's mapping, as in `data add`, and needs only the model's variables. If that mapping converts\n" +
+			"one of them, say which units FILE has, by --mapping or --plain. A row with a value out of range, an\n" +
+			"unknown level or a text such as >10 gets no prediction, and is counted. The same holds for a missing\n" +
+			"value, unless the model was trained to accept those. A model of --outcome replaces and fills such\n" +
+			"values instead, and names their inputs in further columns. Nothing leaves this machine.\n" +
 			"If FILE also has the binary or numeric outcome of an nnet, the predictions are scored against it.\n" +
-			"The last import's mapping is skipped if FILE's names, levels or decimal marks show that it needs none.\n" +
-			"With - as FILE, the rows come from standard input under the dictionary's names.",
+			"With - as FILE, the rows come from standard input, under the dictionary's names unless --mapping is given.",
 		Example: "  hospital-node predict --home north --study readmission-30d new.csv --out scored.csv\n" +
 			"  hospital-node predict --model readmission.json new.csv\n" +
 			"  hospital-node predict --model out --program 'python3 train.py' new.csv\n" +
@@ -105,103 +113,64 @@ func NewPredict(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&f.program, "program", "", "with the folder of a program's demo: the command that trained the model, as for demo")
 	cmd.Flags().StringVar(&f.out, "out", "", "file for the rows with their predictions (default: standard output)")
 	cmd.Flags().StringVar(&f.mapping, "mapping", "", "the table.toml by which FILE is read, instead of the home's mapping")
+	cmd.Flags().BoolVar(&f.plain, "plain", false, "read FILE without a mapping: it has the dictionary's names, units and levels")
 	cli.EncodingFlag(cmd, &f.encoding)
 	cmd.Flags().Float64Var(&time, "time", 0, "for a Cox model without strata: predict the risk of the event up to this time")
 	cmd.Flags().BoolVar(&f.clip, "clip", false, "score a value out of range as the nearer end of the range, and mark its row in a column clipped")
 	return cmd
 }
 
-func runPredict(ctx context.Context, a *cli.App, f *predictFlags) (*predictReport, error) {
-	r, rows, err := predict(ctx, a, f)
-	if err == nil && f.mappingWarning != "" {
-		r.Warnings = append(r.Warnings, f.mappingWarning)
-	}
-	if err == nil && f.out != "" {
-		r.File = f.out
-		err = cli.WriteOutput(f.out, rows, 0o600)
-	} else if err == nil {
-		a.PrintVerbatim(string(rows))
-	}
-	return r, err
-}
-
-// predict returns the report, and the rows with their predictions.
-func predict(ctx context.Context, a *cli.App, f *predictFlags) (*predictReport, []byte, error) {
+func runPredict(ctx context.Context, a *cli.App, f *predictFlags) (r *predictReport, err error) {
 	f.resolve(ctx, a)
 
 	// A model that a program has trained predicts by running that program, which is not allowed over ssh.
-	if folder, trained := f.trainedFolder(); trained && a.Remote {
-		return nil, nil, &cli.NotAllowedError{Person: "Whoever asks", Typed: "predict", Why: errors.New("this model was trained by a custom program")}
-	} else if trained && f.time != nil {
-		return nil, nil, cli.BadInput(errors.New("--time is for a Cox model, and a program trained this one: leave it out"))
-	} else if trained {
-		return predictByProgram(ctx, a, f, folder)
+	switch folder, trained := f.trainedFolder(); {
+	case !trained:
+		r, err = predictByFile(ctx, a, f)
+	case a.Remote:
+		err = &cli.NotAllowedError{Person: "Whoever asks", Typed: "predict", Why: errors.New("this model was trained by a custom program")}
+	case f.time != nil:
+		err = cli.BadInput(errors.New("--time is for a Cox model, and a program trained this one: leave it out"))
+	default:
+		r, err = predictByProgram(ctx, a, f, folder)
+	}
+	if err != nil {
+		return nil, err
 	}
 
+	r.File = f.out
+	if f.mappingWarning != "" {
+		r.Warnings = append(r.Warnings, f.mappingWarning)
+	}
+	return r, nil
+}
+
+// predictByFile applies a model that needs no program.
+func predictByFile(ctx context.Context, a *cli.App, f *predictFlags) (*predictReport, error) {
 	m, err := f.read()
 	if err != nil {
-		return nil, nil, cli.BadInput(err)
+		return nil, cli.BadInput(err)
 	}
 	mapping, data, err := f.load(ctx, a, m.Dictionary, neededVariables(m))
 	if err != nil {
-		return nil, nil, cli.BadInput(err)
+		return nil, cli.BadInput(err)
 	}
-	patients, err := readNewPatients(data, *mapping, m.Dictionary, neededVariables(m), f.clip)
-	if err == nil && m.Network != nil && m.Network.Tolerant {
-		err = patients.readTolerantly(data, *mapping, m)
-	}
-	if err == nil {
-		err = patients.report.Err()
-	}
+	defer collectEarly(data)()
+	patients, err := readPatientsFor(ctx, m, data, *mapping, f.clip)
 	if err != nil {
-		return nil, nil, cli.BadInput(err)
+		return nil, cli.BadInput(err)
 	}
 
-	patients.hasUnclearUnits = f.hasUnclearUnits
-	values := m.Predict(patients.Table)
-	r := &predictReport{
-		Predicts: m.Predicts,
-		Formula:  m.Formula,
-		Patients: patients.Rows,
-		Missing:  patients.report.Missing,
+	r := &predictReport{Predicts: m.Predicts, Formula: m.Formula, Patients: patients.Rows, Missing: patients.report.Missing}
+	columns, err := r.apply(ctx, m, patients.Table, f.time)
+	if err != nil {
+		return nil, err
 	}
-
-	// With --time, a Cox model's absolute risk replaces its hazard ratio. It has bounds if the baseline hazard is known only at the
-	// ends of intervals.
-	var bounds []table.NewColumn
-	if f.time != nil {
-		if values, err = m.Risk(patients.Table, *f.time); err != nil {
-			return nil, nil, cli.BadInput(fmt.Errorf("--time %v: %w", *f.time, err))
-		}
-		if low, high := m.RiskBounds(patients.Table, *f.time); low != nil {
-			bounds = []table.NewColumn{{Name: "bound_low", Values: low}, {Name: "bound_high", Values: high}}
-		}
-
-		r.Predicts = fmt.Sprintf("probability of %s up to %s = %v", m.Outcome, m.Baseline.Variable, *f.time)
-		r.Warnings = m.RiskWarnings(*f.time)
-		if m.Baseline.Competing {
-			r.Predicts = fmt.Sprintf("net risk of %s up to %s = %v, as if no other event could come first", m.Outcome, m.Baseline.Variable, *f.time)
-		}
-	}
-
-	predictions := trainer.Predictions{Values: values}
-	if m.Scale == fitted.Class {
-		// The model gives the probabilities by patient, and the columns need them by class.
-		predictions.Classes = m.Network.Levels
-		predictions.Probabilities = make([][]float64, len(m.Network.Levels))
-		for _, ofPatient := range m.Probabilities(patients.Table) {
-			for class, p := range ofPatient {
-				predictions.Probabilities[class] = append(predictions.Probabilities[class], p)
-			}
-		}
-	}
-
+	values := columns[0].Values
 	outside := m.Outside(patients.forPopulation())
-	rows, err := r.fill(patients, outside, predictions, bounds...)
-	if err != nil {
-		return nil, nil, err
-	}
+	patients.withhold(columns, outside)
 
+	r.Predicted = len(values) - table.CountValues(values, math.IsNaN)
 	for _, is := range outside {
 		if is {
 			r.Outside++
@@ -212,14 +181,110 @@ func predict(ctx context.Context, a *cli.App, f *predictFlags) (*predictReport, 
 	} else if m.Network != nil {
 		r.Warnings = append(r.Warnings, patients.receivingWarnings(m.Network)...)
 	}
-	r.printSummary(a, m, patients, values, outside != nil)
+	r.printSummary(a, m, patients, columns, outside != nil)
 	r.warnOfInvalidValues(a, patients, values)
 	r.warnOfOtherScales(a, m, patients)
+	if err := r.write(ctx, a, f.out, patients, columns); err != nil {
+		return nil, err
+	}
 
-	if r.Score = validation.Of(m, data, *mapping, values); r.Score != nil {
+	// The scoring comes last, so that it can have the memory of the inputs.
+	layout, unused := patients.layout, patients.report.Unused
+	if len(data) > largeFile {
+		runtime.GC()
+	}
+	if r.Score = validation.Of(m, layout, unused, *mapping, values); r.Score != nil {
 		a.Progressf("%s", r.Score.Text())
 	}
-	return r, rows, nil
+	return r, ctx.Err()
+}
+
+// largeFile is the size in bytes from which the memory of predict matters.
+const largeFile = 8 << 20
+
+// collectEarly keeps garbage from doubling the memory for a large file, until restore is called. A table has no pointers, so a
+// collection takes little time.
+func collectEarly(data []byte) (restore func()) {
+	if len(data) <= largeFile || os.Getenv("GOGC") != "" {
+		return func() {}
+	}
+	before := debug.SetGCPercent(10)
+	return func() { debug.SetGCPercent(before) }
+}
+
+// apply returns the columns of a model's predictions, and says in the report what they mean. With a time, a Cox model's absolute risk
+// replaces its hazard ratio.
+func (r *predictReport) apply(ctx context.Context, m *fitted.Model, t *table.Table, time *float64) ([]table.NewColumn, error) {
+	if m.Scale == fitted.Class {
+		r.Levels = m.Network.Levels
+	}
+
+	var columns []table.NewColumn
+	for first, batch := range batchesFor(m, t) {
+		p := trainer.Predictions{Classes: r.Levels, Probabilities: make([][]float64, len(r.Levels))}
+		var bounds []table.NewColumn
+		var err error
+		if time == nil {
+			p.Values = m.Predict(batch)
+		} else if p.Values, err = m.Risk(batch, *time); err != nil {
+			return nil, cli.BadInput(fmt.Errorf("--time %v: %w", *time, err))
+		} else if low, high := m.RiskBounds(batch, *time); low != nil { // the baseline hazard is known only at the ends of intervals
+			bounds = []table.NewColumn{{Name: boundLow, Values: low}, {Name: boundHigh, Values: high}}
+		}
+
+		// The model gives the probabilities by patient, and the columns need them by class.
+		for _, ofPatient := range m.Probabilities(batch) {
+			for class, x := range ofPatient {
+				p.Probabilities[class] = append(p.Probabilities[class], x)
+			}
+		}
+
+		for i, c := range append(predictionColumns(p), bounds...) {
+			if first == 0 {
+				columns = append(columns, table.NewColumn{Name: c.Name, Values: make([]float64, t.Rows), Levels: c.Levels})
+			}
+			copy(columns[i].Values[first:], c.Values)
+		}
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+	}
+
+	if time != nil {
+		r.Predicts = fmt.Sprintf("probability of %s up to %s = %v", m.Outcome, m.Baseline.Variable, *time)
+		r.Warnings = m.RiskWarnings(*time)
+		if m.Baseline.Competing {
+			r.Predicts = fmt.Sprintf("net risk of %s up to %s = %v, as if no other event could come first", m.Outcome, m.Baseline.Variable, *time)
+		}
+	}
+	return columns, nil
+}
+
+// batchesFor yields the parts of a table with their first rows, and at least one. A model holds all its columns and units for each row
+// that it is given, so a wider model gets fewer rows.
+func batchesFor(m *fitted.Model, t *table.Table) iter.Seq2[int, *table.Table] {
+	const valuesPerBatch = 1 << 16
+
+	width := 1 + len(m.Coefficients)
+	if n := m.Network; n != nil {
+		width += len(n.Columns) + len(n.Levels)
+		for _, units := range n.Hidden {
+			width += units
+		}
+	}
+	size := max(16, valuesPerBatch/width)
+
+	return func(yield func(int, *table.Table) bool) {
+		for first := 0; first == 0 || first < t.Rows; first += size {
+			batch := &table.Table{Dictionary: t.Dictionary, Rows: min(size, t.Rows-first), Columns: map[string][]float64{}}
+			for name, column := range t.Columns {
+				batch.Columns[name] = column[first : first+batch.Rows]
+			}
+			if !yield(first, batch) {
+				return
+			}
+		}
+	}
 }
 
 // warnOfOtherScales names a network's inputs that lie far from its centres. It does not replace [newPatients.describeLargerUnits], since
@@ -234,65 +299,6 @@ func (r *predictReport) warnOfOtherScales(a *cli.App, m *fitted.Model, patients 
 			r.Warnings = append(r.Warnings, f.Text)
 		}
 	}
-}
-
-// fill enters the predictions into the report, one for each row of the file, and returns the file's rows with the new columns. bounds
-// is empty, or a column of lower and one of upper bounds. The predictions that [newPatients.withhold] refuses become NaN, in p too.
-func (r *predictReport) fill(patients *newPatients, outside []bool, p trainer.Predictions, bounds ...table.NewColumn) ([]byte, error) {
-	columns := []table.NewColumn{{Name: "prediction", Values: p.Values, Levels: p.Classes}}
-	for i, class := range p.Classes {
-		columns = append(columns, table.NewColumn{Name: "probability_" + class, Values: p.Probabilities[i]})
-	}
-
-	columns = append(columns, bounds...)
-	patients.withhold(columns, outside)
-	r.Predicted = len(p.Values) - table.CountValues(p.Values, math.IsNaN)
-
-	layout := patients.layout
-	listed := make([][]analysis.Number, len(columns))
-	for i, column := range columns {
-		byRow, err := layout.Spread(column.Values)
-		if err != nil {
-			return nil, err
-		}
-		listed[i] = make([]analysis.Number, len(byRow))
-		for row, x := range byRow {
-			listed[i][row] = analysis.Number(x)
-		}
-	}
-
-	r.Predictions = listed[0]
-	r.Levels = p.Classes
-	r.Probabilities = listed[1 : 1+len(p.Classes)]
-	if bounds != nil {
-		r.Low, r.High = listed[len(listed)-2], listed[len(listed)-1]
-	}
-
-	var err error
-	if patients.unclipped != nil {
-		clipped := patients.clippedColumn(p.Values)
-		if r.Clipped, err = spreadMarks(layout, clipped); err != nil {
-			return nil, err
-		}
-		columns = append(columns, clipped)
-	}
-	if patients.replaced != nil || patients.hasUnclearUnits {
-		replaced := markPredictions("replaced", p.Values, func(row int) bool { return patients.hasUnclearUnits || patients.isReplaced(row) })
-		if r.Replaced, err = spreadMarks(layout, replaced); err != nil {
-			return nil, err
-		}
-		columns = append(columns, replaced)
-	}
-	return layout.Extend(columns...)
-}
-
-// spreadMarks returns a column of no and yes for each row of the file.
-func spreadMarks(layout *table.Layout, c table.NewColumn) (marks []bool, err error) {
-	values, err := layout.Spread(c.Values)
-	for _, x := range values {
-		marks = append(marks, x == 1)
-	}
-	return marks, err
 }
 
 // warnOfInvalidValues adds a warning with the variable and the lines of invalid values. People have read that in the
@@ -313,7 +319,7 @@ func (r *predictReport) warnOfInvalidValues(a *cli.App, patients *newPatients, p
 		a.Progressf("%s", warning)
 		r.Warnings = append(r.Warnings, warning)
 	}
-	for _, warning := range []string{patients.describeReplaced(predictions), patients.describeUnmarkedFar(), patients.describeLargerUnits()} {
+	for _, warning := range []string{patients.describeReplaced(predictions), patients.describeLargerUnits()} {
 		if warning != "" {
 			a.Warnf("%s", warning)
 			r.Warnings = append(r.Warnings, warning)
@@ -323,12 +329,12 @@ func (r *predictReport) warnOfInvalidValues(a *cli.App, patients *newPatients, p
 
 // printSummary prints how the patients were read, and how many have no prediction. It shows no patient's value. whoBelongs says that
 // the model's variables suffice to decide who is in its population.
-func (r *predictReport) printSummary(a *cli.App, m *fitted.Model, patients *newPatients, predictions []float64, whoBelongs bool) {
+func (r *predictReport) printSummary(a *cli.App, m *fitted.Model, patients *newPatients, columns []table.NewColumn, whoBelongs bool) {
 	read := patients.report
 	read.Findings = slices.DeleteFunc(read.Findings, func(f table.Finding) bool { // table.toml is about other variables, too
 		return f.Variable != "" && m.Dictionary.Find(f.Variable) == nil
 	})
-	a.Progressf("%s", patients.describeReading(predictions))
+	a.Progressf("%s", patients.describeReading(columns[0].Values))
 	switch {
 	case whoBelongs:
 		a.Progressf("The model is for patients with %s, which does not hold for %d of the new patients.", m.Population, r.Outside)
@@ -346,7 +352,7 @@ func (r *predictReport) printSummary(a *cli.App, m *fitted.Model, patients *newP
 		}
 	}
 	a.Progressf("%d of %d patients have a prediction: %s.", r.Predicted, r.Patients, r.Predicts)
-	if r.Low != nil {
+	if columns[len(columns)-1].Name == boundHigh {
 		a.Progressf("The risks are approximate, since the baseline hazard is known in intervals: bound_low and bound_high say how " +
 			"far they can be off.")
 	}

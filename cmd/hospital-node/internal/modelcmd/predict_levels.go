@@ -30,7 +30,7 @@ func (p *newPatients) markUntoldLevels(model *fitted.Model) {
 		for _, other := range lists[nnetcall.MergedBy][v.Name] {
 			for row, x := range p.Columns[other] {
 				if math.IsNaN(x) && hasLevel(v, p.Columns[v.Name][row], merged) {
-					p.replaced[v.Name][row] = true
+					p.mark(v.Name, row)
 				}
 			}
 		}

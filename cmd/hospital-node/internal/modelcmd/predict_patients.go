@@ -1,6 +1,7 @@
 package modelcmd
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"math"
@@ -20,12 +21,12 @@ type newPatients struct {
 	report    *table.Report
 	layout    *table.Layout
 	inputs    []table.Variable // of the model, with the variables from which they are computed
+	direct    []string         // the inputs that the model itself takes
+	fillsGaps bool             // the model fills in missing inputs
 
-	unaffected map[int]bool      // by row: see findUnaffected
-	replaced   map[string][]bool // by input and row; nil unless the model is tolerant
-
-	unmarkedFar     []string // see markFarValues
-	hasUnclearUnits bool     // every prediction is marked as replaced
+	unaffected  map[int]bool      // by row: see findUnaffected
+	replaced    map[string][]bool // by input and row, for those with a mark; nil unless the model is tolerant
+	anyReplaced []bool            // by row
 }
 
 // neededVariables returns a model's inputs, and the variables of its population. A simplified network may keep one only for that.
@@ -38,39 +39,103 @@ func neededVariables(m *fitted.Model) []string {
 }
 
 // readNewPatients reads a file for a model with some inputs. The caller checks the report for open decisions.
-func readNewPatients(data []byte, m table.Mapping, d *table.Dictionary, inputs []string, clip bool) (p *newPatients, err error) {
-	p = &newPatients{inputs: d.Only(inputs).Variables}
-	p.Table, p.report, p.layout, err = table.ReadWithLayout(data, &m, d)
-	if err != nil || !clip {
-		return p, err
+func readNewPatients(ctx context.Context, data []byte, m table.Mapping, d *table.Dictionary, inputs []string, clip bool) (*newPatients, error) {
+	p := &newPatients{inputs: d.Only(inputs).Variables, direct: inputs}
+	var err error
+	if clip {
+		strict := m
+		strict.Options.Tolerance = nil
+		if p.unclipped, _, _, err = table.ReadNew(ctx, data, &strict, d); err != nil {
+			return nil, err
+		}
 	}
 
-	p.unclipped = p.Table
-	m.Options.Clip = true
-	p.Table, p.report, p.layout, err = table.ReadWithLayout(data, &m, d)
+	m.Options.Clip = clip
+	p.Table, p.report, p.layout, err = table.ReadNew(ctx, data, &m, d)
 	return p, err
 }
 
-// anyInput reports whether a test holds for one of a row's inputs in t.
-func (p *newPatients) anyInput(t *table.Table, row int, is func(float64) bool) bool {
-	return slices.ContainsFunc(p.inputs, func(v table.Variable) bool { return is(t.Columns[v.Name][row]) })
+// readPatientsFor reads a file as a model's training has read its tables.
+func readPatientsFor(ctx context.Context, model *fitted.Model, data []byte, m table.Mapping, clip bool) (*newPatients, error) {
+	isTolerant := model.Network != nil && model.Network.Tolerant
+	if isTolerant {
+		population, _ := formula.Parse(model.Population) // without one, it has no names
+		m.Options.Tolerance = &table.Tolerance{Selecting: population.Names(), Predicts: true}
+	}
+	p, err := readNewPatients(ctx, data, m, model.Dictionary, neededVariables(model), clip)
+	if err != nil {
+		return nil, err
+	}
+
+	p.direct = model.Variables()
+	p.fillsGaps = model.Network != nil && model.Network.Missing != ""
+	if isTolerant || model.Network != nil && model.Network.Cutoff > 0 {
+		p.markReplaced(model)
+	}
+	return p, p.report.Err()
 }
 
-// withhold blanks the predictions of the rows with an invalid input, and of those that outside marks, which may be nil. A model that
-// accepts missing values has scored an invalid one as missing, although it may be the most extreme of all.
+// anyInput reports whether a test holds for one of a row's inputs.
+func (p *newPatients) anyInput(row int, is func(float64) bool) bool {
+	return slices.ContainsFunc(p.inputs, func(v table.Variable) bool { return is(p.Columns[v.Name][row]) })
+}
+
+// withhold blanks the predictions of the rows with an invalid input or without any, and of those that outside marks, which may be nil. A
+// model that accepts missing values has scored an invalid one as missing, although it may be the most extreme of all.
 func (p *newPatients) withhold(columns []table.NewColumn, outside []bool) {
-	for row := range p.Rows {
-		if p.anyInput(p.Table, row, table.IsInvalid) && !p.unaffected[row] || outside != nil && outside[row] {
-			for _, c := range columns {
-				c.Values[row] = math.NaN()
+	blank := func(row int) {
+		for _, c := range columns {
+			c.Values[row] = math.NaN()
+		}
+	}
+
+	for _, v := range p.inputs {
+		for row, x := range p.Columns[v.Name] {
+			if table.IsInvalid(x) && !p.unaffected[row] {
+				blank(row)
 			}
+		}
+	}
+	for row := range p.Rows {
+		if p.lacksAllInputs(row) || outside != nil && outside[row] {
+			blank(row)
 		}
 	}
 }
 
-// clippedColumn marks the predictions that rest on a clipped value.
-func (p *newPatients) clippedColumn(predictions []float64) table.NewColumn {
-	return markPredictions("clipped", predictions, p.isClipped)
+func (p *newPatients) lacksAllInputs(row int) bool {
+	return len(p.direct) > 0 && !slices.ContainsFunc(p.direct, func(name string) bool { return !math.IsNaN(p.Columns[name][row]) })
+}
+
+// inputsWhere returns a function that names a row's inputs which pass a test. testOf returns nil for an input that passes in no row.
+func (p *newPatients) inputsWhere(testOf func(input string) func(row int) bool) func(row int) []string {
+	var names []string
+	var tests []func(int) bool
+	for _, v := range p.inputs {
+		if test := testOf(v.Name); test != nil {
+			names = append(names, v.Name)
+			tests = append(tests, test)
+		}
+	}
+
+	return func(row int) []string {
+		found := []string{}
+		for i, passes := range tests {
+			if passes(row) {
+				found = append(found, names[i])
+			}
+		}
+		return found
+	}
+}
+
+// filledRows is the test for [newPatients.inputsWhere] of whether the model has filled in an input.
+func (p *newPatients) filledRows(input string) func(row int) bool {
+	values := p.Columns[input]
+	if !slices.Contains(p.direct, input) || !slices.ContainsFunc(values, math.IsNaN) {
+		return nil
+	}
+	return func(row int) bool { return math.IsNaN(values[row]) }
 }
 
 // isClipped reports whether one of a row's inputs was out of range, and has a value now. It needs --clip.
@@ -78,17 +143,6 @@ func (p *newPatients) isClipped(row int) bool {
 	return slices.ContainsFunc(p.inputs, func(v table.Variable) bool {
 		return table.IsOutOfRange(p.unclipped.Columns[v.Name][row]) && !table.IsGap(p.Columns[v.Name][row])
 	})
-}
-
-// markPredictions returns a column that says yes for the rows that have a prediction and pass a test.
-func markPredictions(name string, predictions []float64, is func(row int) bool) table.NewColumn {
-	c := table.NewColumn{Name: name, Values: make([]float64, len(predictions)), Levels: []string{"no", "yes"}}
-	for row, x := range predictions {
-		if !math.IsNaN(x) && is(row) {
-			c.Values[row] = 1
-		}
-	}
-	return c
 }
 
 // forPopulation returns the table with each clipped value far beyond its end of the range. Otherwise clipping a child's age to 18 would
@@ -130,9 +184,15 @@ func (p *newPatients) describeReading(predictions []float64) string {
 
 // causes counts the inputs that some rows lack.
 func (p *newPatients) causes(in func(row int) bool) (all []table.MissingCause) {
-	some := p.Select(in)
+	var lacking []float64
 	for _, v := range p.inputs {
-		all = append(all, table.MissingCauses(v.Name, some.Columns[v.Name])...)
+		lacking = lacking[:0]
+		for row, x := range p.Columns[v.Name] {
+			if math.IsNaN(x) && in(row) {
+				lacking = append(lacking, x)
+			}
+		}
+		all = append(all, table.MissingCauses(v.Name, lacking)...)
 	}
 	return all
 }
@@ -158,7 +218,7 @@ func (p *newPatients) joinedWarnings(joined map[string][]string) (warnings []str
 func (p *newPatients) rangeWarnings(predictions []float64) (warnings []string) {
 	var withheld, clipped int
 	for row, x := range predictions {
-		if p.anyInput(p.Table, row, table.IsOutOfRange) && !p.unaffected[row] {
+		if math.IsNaN(x) && p.anyInput(row, table.IsOutOfRange) && !p.unaffected[row] {
 			withheld++
 		} else if p.unclipped != nil && !math.IsNaN(x) && p.isClipped(row) {
 			clipped++

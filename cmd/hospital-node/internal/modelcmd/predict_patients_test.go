@@ -1,6 +1,7 @@
 package modelcmd
 
 import (
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -20,7 +21,10 @@ func scoreRows(t *testing.T, model, rows string, clip bool) (r *predictReport, s
 	require.NoError(t, os.WriteFile(f.patients, []byte(rows), 0o600))
 
 	var stderr strings.Builder
-	r, text, err := predict(t.Context(), &cli.App{Stdout: io.Discard, Stderr: &stderr}, f)
+	f.out = filepath.Join(dir, "scored.csv")
+	r, err := runPredict(t.Context(), &cli.App{Stdout: io.Discard, Stderr: &stderr, JSON: true}, f)
+	require.NoError(t, err)
+	text, err := os.ReadFile(f.out)
 	require.NoError(t, err)
 	return r, string(text), stderr.String()
 }
@@ -66,8 +70,32 @@ func TestPredictWithholdsWhatASimplifiedNetworkHasNotLearned(t *testing.T) {
 
 	for _, clip := range []bool{false, true} {
 		r, scored, notes := scoreRows(t, model, "stage,dose\nII,0\n,0\nmissing,0\nII,50\n", clip)
-		if r.Predicted != 2 || r.Predictions[0] != 7 || r.Predictions[1] != 3 || !strings.Contains(notes, "1 row with stage = missing") {
-			t.Errorf("clip %v: want predictions for the first two rows only, and the reason:\n%s%s", clip, scored, notes)
+		if r.Predicted != 1 || r.Predictions[0] != 7 || !strings.Contains(notes, "1 row with stage = missing") {
+			t.Errorf("clip %v: want predictions for the first row only, and the reason:\n%s%s", clip, scored, notes)
 		}
+	}
+}
+
+// The file is larger than a batch of the model and than a piece of the output.
+func TestPredictKeepsTheOrderOfManyRows(t *testing.T) {
+	var rows, want strings.Builder
+	for row := range 30_000 {
+		age := 18 + row%71
+		fmt.Fprintf(&rows, "%d,I,%d\n", age, row%10)
+		fmt.Fprintf(&want, "%d,I,%d,%[1]d,no,,\n", age, row%10)
+	}
+
+	_, scored, _ := scoreRows(t, tolerantModel, "age,stage,dose\n"+rows.String(), false)
+	if _, body, _ := strings.Cut(scored, "\n"); body != want.String() {
+		t.Errorf("the rows have other predictions than their ages:\n%.300s", scored)
+	}
+}
+
+func TestPredictRefusesAnOversizedModel(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "model.json")
+	require.NoError(t, os.WriteFile(file, nil, 0o600))
+	require.NoError(t, os.Truncate(file, 8<<30))
+	if _, err := readModel(file); err == nil || !strings.Contains(err.Error(), "model.json is over the limit of ") {
+		t.Errorf("got %v, want the file and its limit", err)
 	}
 }

@@ -24,7 +24,7 @@ func TestOnlyAnInvalidValueThatAProgramReadsWithholdsItsRow(t *testing.T) {
 		"a product":        {func(a, b, c float64) float64 { return a * b }, "+--+"},
 		"the middle level": {func(a, b, c float64) float64 { return math.Mod(c, 2) }, "+++-"},
 	} {
-		p, err := readNewPatients([]byte(rows), table.Mapping{Lenient: true}, d, []string{"a", "b", "c"}, false)
+		p, err := readNewPatients(t.Context(), []byte(rows), table.Mapping{Lenient: true}, d, []string{"a", "b", "c"}, false)
 		require.NoError(t, err)
 		require.NoError(t, p.findUnaffected(func(t *table.Table) (found trainer.Predictions, _ error) {
 			for row := range t.Rows {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -100,13 +101,13 @@ func programInputs(m *results.Trained) []string {
 }
 
 // predictByProgram lets the program that trained a model predict for new patients.
-func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder string) (*predictReport, []byte, error) {
+func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder string) (*predictReport, error) {
 	readTrained := results.ReadTrained
 	keep := folder
 	if filepath.Base(f.file) == results.OtherFile {
 		own, err := os.MkdirTemp("", "consilium-own-*")
 		if err != nil {
-			return nil, nil, err
+			return nil, err
 		}
 		defer os.RemoveAll(own)
 		keep = own
@@ -115,17 +116,17 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 
 	m, err := readTrained(folder)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if m.Dictionary == nil {
-		return nil, nil, cli.BadInput(errors.New("the program of this study does not read a table, so it cannot predict from one"))
+		return nil, cli.BadInput(errors.New("the program of this study does not read a table, so it cannot predict from one"))
 	}
 
 	mapping, data, err := f.load(ctx, a, m.Dictionary, programInputs(m))
 	if err != nil {
-		return nil, nil, cli.BadInput(err)
+		return nil, cli.BadInput(err)
 	}
-	patients, err := readNewPatients(data, *mapping, m.Dictionary, programInputs(m), f.clip)
+	patients, err := readNewPatients(ctx, data, *mapping, m.Dictionary, programInputs(m), f.clip)
 
 	// New patients lack some variables, such as the outcome. These are mapped to no column and the file is read again, so that the
 	// program gets them as missing values.
@@ -140,27 +141,27 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 			}
 		}
 		mapping.Column = columns
-		patients, err = readNewPatients(data, *mapping, m.Dictionary, programInputs(m), f.clip)
+		patients, err = readNewPatients(ctx, data, *mapping, m.Dictionary, programInputs(m), f.clip)
 	}
 	if err == nil {
 		err = patients.report.Err()
 	}
 	if err != nil {
-		return nil, nil, cli.BadInput(err)
+		return nil, cli.BadInput(err)
 	}
 
 	scratch, err := os.MkdirTemp("", workdir.TempPrefix)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	defer os.RemoveAll(scratch)
 	cfg, err := f.programConfig(m, scratch)
 	if err != nil {
-		return nil, nil, cli.BadInput(err)
+		return nil, cli.BadInput(err)
 	}
 	saveFiles, err := restoreDemoFiles(a, &cfg, folder, scratch)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	cfg.Log = a.Stderr
 	cfg.Keep = keep
@@ -175,7 +176,7 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 	}
 	predictions, err := run(patients.Table)
 	if err := errors.Join(err, saveFiles()); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 
 	r := &predictReport{
@@ -183,16 +184,16 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 		Patients: patients.Rows,
 		Missing:  patients.report.Missing,
 		Warnings: warnings,
+		Levels:   predictions.Classes,
 	}
 	if predictions.Classes != nil {
 		r.Predicts = "the most probable class, numbered from 0: " + strings.Join(predictions.Classes, ", ")
 	}
 
-	patients.hasUnclearUnits = f.hasUnclearUnits
-	rows, err := r.fill(patients, nil, predictions)
-	if err != nil {
-		return nil, nil, err
-	}
+	columns := predictionColumns(predictions)
+	patients.fillsGaps = m.Plan.AcceptsMissing()
+	patients.withhold(columns, nil)
+	r.Predicted = patients.Rows - table.CountValues(predictions.Values, math.IsNaN)
 
 	read := patients.report
 	read.Findings = slices.DeleteFunc(read.Findings, func(f table.Finding) bool { // the outcome, mapped to no column above
@@ -204,5 +205,5 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 		a.Progressf("%s", warning)
 	}
 	r.warnOfInvalidValues(a, patients, predictions.Values)
-	return r, rows, nil
+	return r, r.write(ctx, a, f.out, patients, columns)
 }

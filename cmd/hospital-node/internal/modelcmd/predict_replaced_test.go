@@ -1,6 +1,7 @@
 package modelcmd
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -15,21 +16,24 @@ const tolerantModel = `{"question": "nnet(y ~ .)", "scale": "value", "outcome": 
 		{"name": "dose", "range": [0, 9]}]}}`
 
 func TestPredictMarksEveryReplacedRow(t *testing.T) {
-	const rows = "age,stage,dose\n60,II,0\n,,0\n95,I,0\n>85,I,0\n999,I,0\n60,X,0\n60,IV,0\n95,I,50\n"
-	const want = "age,stage,dose,prediction,replaced\n60,II,0,1060,no\n,,0,50,no\n95,I,0,90,yes\n>85,I,0,85,yes\n999,I,0,50,yes\n" +
-		"60,X,0,60,yes\n60,IV,0,60,yes\n95,I,50,,no\n"
+	const rows = "age,stage,dose\n60,II,0\n,II,0\n95,I,0\n>85,I,0\n999,I,0\n60,X,0\n95,IV,0\n95,I,50\n"
+	const want = "age,stage,dose,prediction,replaced,replaced_inputs,filled\n60,II,0,1060,no,,\n,II,0,1050,no,,age\n95,I,0,90,yes,age,\n" +
+		">85,I,0,85,yes,age,\n999,I,0,50,yes,age,age\n60,X,0,60,yes,stage,stage\n95,IV,0,90,yes,\"age, stage\",\n95,I,50,,no,,\n"
 
 	r, scored, notes := scoreRows(t, tolerantModel, rows, false)
 	if scored != want || !slices.Equal(r.Replaced, []bool{false, false, true, true, true, true, true, false}) {
 		t.Errorf("got %v and\n%swant\n%s", r.Replaced, scored, want)
 	}
-	const count = "marks 5 of 8 rows with a value that the model has not learned: age in 3 and stage in 2."
+	if got := fmt.Sprint(r.ReplacedInputs, r.Filled); got != "[[] [] [age] [age] [age] [stage] [age stage] []] [[] [age] [] [] [age] [stage] [] []]" {
+		t.Errorf("the report names %s", got)
+	}
+	const count = "marks 5 of 8 rows with a value that the model has not learned: age in 4 and stage in 2."
 	if !strings.Contains(notes, count) || !strings.Contains(strings.Join(r.Warnings, " "), count) {
 		t.Errorf("want %q in the report and in:\n%s", count, notes)
 	}
 
-	if r, _, _ = scoreRows(t, tolerantModel, rows, true); slices.Index(r.Clipped, true) != 2 || slices.Contains(r.Clipped[3:], true) {
-		t.Errorf("--clip marks %v, want the third row alone", r.Clipped)
+	if r, _, _ = scoreRows(t, tolerantModel, rows, true); slices.Index(r.Clipped, true) != 2 || slices.Contains(r.Clipped[3:6], true) {
+		t.Errorf("--clip marks %v, want the third row, but no limit or code", r.Clipped)
 	}
 }
 
@@ -51,23 +55,27 @@ func TestPredictNamesALargerUnitWithinTheRange(t *testing.T) {
 	}
 }
 
-func TestAPrivateModelMarksValuesFarBeyondItsCutoff(t *testing.T) {
-	const model = `{"question": "nnet(y ~ ., adaptive = TRUE, revision = 3)", "scale": "value", "outcome": {"variable": "y"},
-		"network": {"columns": [{"name": "ph", "factors": [{"variable": "ph"}], "mean": 7.3, "sd": 0.1}],
-			"weights": [0, 1], "missing": "mean", "tolerant": true, "cutoff": 4},
-		"dictionary": {"variables": [{"name": "ph", "range": [-4294967296, 4294967296]}]}}`
-	const rows = "id,ph\na,7.3\nb,6.8\nc,\nd,7105\ne,999\nf,0\n"
+// The dose only selects the population, and a code is no value.
+func TestPredictGivesNoRiskWithoutAnyInput(t *testing.T) {
+	r, scored, _ := scoreRows(t, tolerantModel, "age,stage,dose\n,,0\n999,X,0\n,I,0\n", false)
+	if !strings.HasSuffix(scored, "\n,,0,,no,,\n999,X,0,,no,,\n,I,0,50,no,,age\n") || r.Predicted != 1 {
+		t.Errorf("want a prediction for the last row alone:\n%s", scored)
+	}
+}
+
+func TestAPrivateModelMarksEveryValueThatItCutsOff(t *testing.T) {
+	const model = `{"question": "nnet(y ~ ., adaptive = TRUE)", "scale": "value", "outcome": {"variable": "y"},
+		"network": {"columns": [{"name": "age", "factors": [{"variable": "age"}], "mean": 70, "sd": 10},
+				{"name": "shockyes", "factors": [{"variable": "shock", "level": "yes"}], "mean": 0, "sd": 0.1}],
+			"weights": [0, 1, 0], "missing": "mean", "tolerant": true, "cutoff": 4},
+		"dictionary": {"variables": [{"name": "age", "range": [-4294967296, 4294967296]}, {"name": "shock", "levels": ["no", "yes"]}]}}`
+	const rows = "age,shock\n70,yes\n30,no\n,no\n29,no\n-9,no\n150,no\n"
 
 	r, _, notes := scoreRows(t, model, rows, false)
-	if want := []bool{false, false, false, true, true, true}; !slices.Equal(r.Replaced, want) || !strings.Contains(notes, "ph in 3") {
+	if want := []bool{false, false, false, true, true, true}; !slices.Equal(r.Replaced, want) || !strings.Contains(notes, "age in 3") {
 		t.Errorf("it marks %v, want %v:\n%s", r.Replaced, want, notes)
 	}
-	if r, _, _ = scoreRows(t, strings.Replace(model, `, "cutoff": 4`, "", 1), rows, false); slices.Contains(r.Replaced[:4], true) {
+	if r, _, _ = scoreRows(t, strings.Replace(model, `, "cutoff": 4`, "", 1), rows, false); slices.Contains(r.Replaced, true) {
 		t.Errorf("a model without a cutoff marks %v", r.Replaced)
-	}
-
-	r, _, notes = scoreRows(t, strings.Replace(model, ", revision = 3", "", 1), rows, false)
-	if slices.Contains(r.Replaced, true) || !strings.Contains(notes, "ph in 3 rows") {
-		t.Errorf("a model of an earlier release marks %v, want only a warning:\n%s", r.Replaced, notes)
 	}
 }
