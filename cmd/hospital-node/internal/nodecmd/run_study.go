@@ -126,7 +126,11 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}
-	if err := f.checkExact(byHand); err != nil {
+	isBegun, err := byHand.IsBegun(f.home)
+	if err != nil {
+		return nil, err
+	}
+	if err := f.checkExact(byHand.Study, isBegun); err != nil {
 		return nil, cli.BadInput(err)
 	}
 	j, options, err := f.prepare(ctx, a, settings, members, byHand.Study)
@@ -150,6 +154,11 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 		return nil, err
 	}
 	tuneRuntime(h.Parties())
+	if aside, err := j.ClaimResults(isBegun); err != nil {
+		return nil, err
+	} else if aside != "" {
+		a.Progressf("The results of an earlier study were in this one's place, and are now in %s.", aside)
+	}
 	if err := byHand.Save(f.home); err != nil {
 		return nil, err
 	}
@@ -289,18 +298,14 @@ func (f *runFlags) job(ctx context.Context, place job.Place, s *study.Study) (*j
 
 // checkExact refuses a training without noise, unless the person who starts it has agreed, or the home has begun it before. The file's key
 // exact will not do, since somebody else may have written it.
-func (f *runFlags) checkExact(byHand *job.ByHand) error {
-	s := byHand.Study
+func (f *runFlags) checkExact(s *study.Study, isBegun bool) error {
 	if f.exact && s.Privacy != nil {
 		return study.ErrExactWithNoise
 	}
-	if f.exact || f.control > 0 || !s.TrainsExactly() {
+	if f.exact || isBegun || f.control > 0 || !s.TrainsExactly() {
 		return nil
 	}
 
-	if isBegun, err := byHand.IsBegun(f.home); isBegun || err != nil {
-		return err
-	}
 	advice := "If you agree, start it with --exact"
 	if !s.Kind().OnShares() {
 		advice += ". For differential privacy, as --privacy gives it to a proposal, all hospitals need a file with epsilon = 3 below [privacy]"
