@@ -79,6 +79,9 @@ func (d *design) networkOptions() (options []nnetcall.Option) {
 			options = append(options, nnetcall.Option{Name: names[1], Value: flag.Value.String()})
 		}
 	}
+	if d.seedsNetwork {
+		options = append(options, nnetcall.Option{Name: "seed", Value: strconv.FormatUint(d.seed, 10)})
+	}
 	return options
 }
 

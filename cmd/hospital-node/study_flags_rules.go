@@ -73,7 +73,9 @@ func (d *design) read(tables []string) (warnings []string, err error) {
 	for _, drop := range d.drops {
 		d.faults = append(d.faults, "kill:"+drop)
 	}
-	return append(d.clearIdleFlags(), repeatedListFlags(d.flags)...), nil
+	warnings = append(d.clearIdleFlags(), repeatedListFlags(d.flags)...)
+	d.seedsNetwork = d.command == proposeCommand && d.given("seed")
+	return warnings, nil
 }
 
 func (d *design) chooseKind() {
@@ -292,7 +294,13 @@ func (d *design) withoutDraft() string {
 }
 
 func (d *design) withoutDraws() string {
-	return reasonIf(d.command == proposeCommand && d.kind != programKind, "each hospital draws its test patients with a secret of its own")
+	switch {
+	case d.command != proposeCommand || d.kind == programKind:
+		return ""
+	case d.isAdaptive():
+		return "the private method of --outcome draws only secret noise"
+	}
+	return d.withoutNetwork("seed")()
 }
 
 func (d *design) withoutHelpers() string {

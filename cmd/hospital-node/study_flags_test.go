@@ -170,6 +170,20 @@ func TestFlagsReachANetwork(t *testing.T) {
 	}
 }
 
+func TestAProposalsSeedReachesItsNetwork(t *testing.T) {
+	for line, want := range map[string]string{
+		"--outcome y --model mlp --exact":       "seed = 2)",
+		"--ask 'nnet(y ~ x)' --privacy 3":       "nnet(y ~ x, seed = 2)",
+		"--ask 'nnet(y ~ x, seed = 5)' --exact": "nnet(y ~ x, seed = 5); --seed has no effect",
+		"--ask 'table(y)'":                      "table(y); --seed has no effect",
+		"--outcome y":                           "--seed has no effect",
+	} {
+		d, warnings, err := parseDesign(t, proposeCommand, line+" --seed 2")
+		require.NoError(t, err)
+		(&workspace{t: t}).expect(strings.Join(append(d.calls(), warnings...), "; "), want)
+	}
+}
+
 func TestEachStudyGetsANameOfItsOwn(t *testing.T) {
 	folder, err := newStudyFolder([]byte("[variable]\nx = {range = [0, 9]}\ny = {levels = ['a', 'b']}\n"))
 	require.NoError(t, err)
