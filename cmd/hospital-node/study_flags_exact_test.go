@@ -119,7 +119,7 @@ func TestAnExactLineOfAnEarlierReleaseReturnsItsStudy(t *testing.T) {
 	w := upgradedTestnet(t, "ask-000000", "\n[analysis]\n\"Question 1\" = \""+call+"\"\n")
 	defer w.startTestnet("").stop()
 
-	const line = "study propose --home testnet/bern --outcome readmitted"
+	const line = "study propose --home testnet/bern --dictionary dictionary.toml --outcome readmitted"
 	w.expect(w.run(exitOK, line+" --exact"), "Nothing was proposed", "ask-000000")
 	w.expect(w.run(exitInput, line), "the study ask-000000 of", "--exact", "add --again")
 }
