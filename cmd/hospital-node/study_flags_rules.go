@@ -44,9 +44,9 @@ func (d *design) parse(a *cli.App, tables []string) error {
 	warnings, err := d.read(tables)
 	a.WarnAll(warnings)
 
-	// That variable has set the epsilon of the rehearsals: see readsEnvironment.
-	if d.proposes() && d.kind != fileKind && !isChosen && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {
-		a.Warnf("HOSPITAL_NODE_PRIVACY has no effect, because %s does not read it: type --privacy.", commandLabels[d.command])
+	// That variable has set the epsilon of the rehearsals (see readsEnvironment), so the person expects it here too.
+	if err == nil && d.proposes() && d.kind != fileKind && !isChosen && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {
+		return cli.BadInput(fmt.Errorf("HOSPITAL_NODE_PRIVACY is set, but %s does not read it: type --privacy or --exact", commandLabels[d.command]))
 	}
 	return err
 }

@@ -81,7 +81,7 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&f.As, "as", "", "who proposes it, for the record and the other hospitals (default: your account's name)")
 	cmd.Flags().BoolVar(&f.Again, "again", false, "with flags, - or [privacy]: propose a new study even if the same one exists")
 	cmd.Flags().BoolVar(&f.Draft, "draft", false, "keep it local until somebody else at this hospital approves it")
-	f.DefineReveals(cmd)
+	f.DefineConsents(cmd)
 	f.DefineFolder(cmd)
 	cmd.Flag("reveals").Usage = "consent to revealing the named hospital's own totals; with flags, also declare it; repeatable"
 	setShortHelp(cmd, proposeIntroduction, proposeExamples, proposeCommonFlags)

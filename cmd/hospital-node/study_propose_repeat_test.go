@@ -78,7 +78,7 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f := newAgeingFederation(t)
 	const line = "--outcome readmitted --privacy 3 --scheme shamir"
 	printed := f.run(exitInput, "study propose --home bern "+line)
-	f.expect(printed, "range = [-4294967296, 4294967296]", "Epsilon does not cover which columns", "all hospitals together need about")
+	f.expect(printed, "range = [-4294967296, 4294967296]", "all hospitals together need about")
 
 	// A draft that an earlier release has left under the same name is not passed off as the new one.
 	file := regexp.MustCompile(`ask-\w{6}/study.toml`).FindString(printed)
@@ -90,7 +90,7 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f.expect(f.run(exitOK, "study propose --home bern "+line), "Nothing was proposed")
 
 	hash := f.propose(line)
-	f.expect(f.until("study show --home chur "+hash, "(?s).*"), "there is no model below about", "does not hide which items")
+	f.expect(f.until("study show --verbose --home chur "+hash, "(?s).*"), "there is no model below about", "does not hide which items")
 	f.approve(hash)
 	f.awaitEnd(hash)
 	f.expect(f.run(exitOK, "study results --home bern "+hash), "estimated through noise")

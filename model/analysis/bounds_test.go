@@ -337,12 +337,18 @@ func TestFollowUpIsCutByPmin(t *testing.T) {
 	}
 }
 
-func TestTimeAmongTheTermsHasTheWarningOfR(t *testing.T) {
-	tables, all := hardFederations[1].simulate(1)
-	for terms, warns := range map[string]bool{"marker + marker:log(time)": true, "marker": false} {
-		a := hardStudy{t, tables, all}.shown("coxph(Surv(time, died) ~ " + terms + " + strata(hospital))")
-		if strings.Contains(a.Note, "on both the left and right sides of the formula: time") != warns {
-			t.Errorf("%s: %q, %q", terms, a.Note, a.Refused)
+func TestTheOutcomeAmongTheTermsOfACoxModelIsRefused(t *testing.T) {
+	for formula, isRefused := range map[string]bool{
+		"Surv(days, died) ~ age + age:log(days)": true,
+		"Surv(days / 7, died) ~ age + days":      true,
+		"Surv(days, died == 'yes') ~ age + died": true,
+		"Surv(days, died) ~ age":                 false,
+		"Surv(days + age, died) ~ age":           false,
+		"Surv(age, days, died) ~ age":            false,
+	} {
+		q := question(t, "coxph("+formula+" + strata(hospital))", Context{Dictionary: ward})
+		if err := q.Retired(); (err != nil) != isRefused {
+			t.Errorf("%s: got %v", formula, err)
 		}
 	}
 }

@@ -6,7 +6,7 @@ func (q *Question) Retired() error {
 	if n := q.network(); n != nil {
 		return n.Retired
 	}
-	return nil
+	return q.spec.Retired
 }
 
 // Retired returns the first error of [Question.Retired].

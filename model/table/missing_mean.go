@@ -17,5 +17,8 @@ const recorded = " is recorded"
 // RecordedCondition returns the condition that names the patients over whom mean imputation sums a variable.
 func RecordedCondition(variable string) string { return variable + recorded }
 
+// CutRecorded is the inverse of [RecordedCondition].
+func CutRecorded(condition string) (variable string, found bool) { return strings.CutSuffix(condition, recorded) }
+
 // IsRecorded reports whether a condition is one of [RecordedCondition].
 func IsRecorded(condition string) bool { return strings.HasSuffix(condition, recorded) }

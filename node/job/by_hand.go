@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -100,24 +101,48 @@ func findBegunText(home string, written *study.Study) ([]byte, error) {
 		return written.Text(), err
 	}
 
-	files, err := durable.Glob(filepath.Dir(dir), filepath.Join("*", byHandFile))
-	if err != nil {
-		return nil, err
-	}
-	for _, file := range files {
-		var saved ByHand
-		data, err := os.ReadFile(file)
-		if err == nil {
-			err = json.Unmarshal(data, &saved)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s cannot be read, and may be this study's: restore it from a backup (%w)", file, err)
-		}
+	all, err := readByHand(home)
+	for _, saved := range all {
 		if saved.Written == written.Hash() {
 			return []byte(saved.Text), nil
 		}
 	}
-	return nil, nil
+	return nil, err
+}
+
+// readByHand returns what a home has saved of the studies that were started by hand, by their folders. They have no Study.
+func readByHand(home string) (map[string]ByHand, error) {
+	files, err := durable.Glob(home, filepath.Join("studies", "*", byHandFile))
+	all := map[string]ByHand{}
+	for _, file := range files {
+		var saved ByHand
+		data, failure := os.ReadFile(file)
+		if failure == nil {
+			failure = json.Unmarshal(data, &saved)
+		}
+		if failure != nil {
+			err = fmt.Errorf("%s cannot be read, and may be this study's: restore it from a backup (%w)", file, failure)
+			continue
+		}
+		all[filepath.Dir(file)] = saved
+	}
+	return all, err
+}
+
+// EarlierByHand returns the other studies that a home has begun by hand. It keeps only their texts, so they are read with the files
+// beside s, and those that need other files are left out.
+func EarlierByHand(home string, s *study.Study) (earlier []*study.Study, err error) {
+	all, _ := readByHand(home) // FindByHand reports a damaged file
+	for _, dir := range slices.Sorted(maps.Keys(all)) {
+		isBegun, err := hasBegun(dir)
+		if err != nil {
+			return nil, err
+		}
+		if other, err := s.WithText([]byte(all[dir].Text)); err == nil && isBegun && other.Hash() != s.Hash() {
+			earlier = append(earlier, other)
+		}
+	}
+	return earlier, nil
 }
 
 // hasBegun reports whether a study has been started in a folder. A mere trial of its program leaves files of other classes.

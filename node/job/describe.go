@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/analysis"
 	"consilium/model/holdout"
 	"consilium/node"
 	"consilium/node/memory"
@@ -16,6 +15,7 @@ import (
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/trainer/reads"
+	"consilium/protocol"
 )
 
 // Limits describes how this hospital's disclosure rules affect the study. The text depends on its patients, and must not leave the
@@ -36,23 +36,34 @@ func (j *Job) Limits() (all []string) {
 	return all
 }
 
-// Earlier warns of earlier studies over nearly the same patients, whose results could be subtracted from this one's.
+// Near returns the earlier studies over nearly the same patients, whose results could be subtracted from this one's. Each needs a
+// person's consent, unless the study has begun here.
+func (j *Job) Near() []memory.Near {
+	if j.Sums == nil || j.began {
+		return nil
+	}
+	return j.Sums.Near()
+}
+
+// changedSince returns the few patients by which the table differs from that of the study with a hash, or 0.
+func (j *Job) changedSince(hash string) int {
+	var earlier protocol.Hash
+	if earlier.UnmarshalText([]byte(hash)) != nil {
+		return 0
+	}
+	return j.Table.ChangedSince(j.Home, node.StudyDir(j.Home, earlier))
+}
+
+// Earlier describes those studies, and says if others are not known.
 func (j *Job) Earlier() (all []string) {
 	if j.Sums == nil || j.Policy == nil {
 		return nil
 	}
-	if few := j.Table.Cut.Few(); few != "" {
-		all = append(all, few)
-	}
 
 	var advice []string
-	for _, n := range j.Sums.Near() {
+	for _, n := range j.Near() {
 		all = append(all, n.String())
-		if analysis.IsRecoding(n.Now.Condition) {
-			advice = words.Add(advice, "Its author can keep the earlier model.")
-		} else {
-			advice = words.Add(advice, memory.Advice)
-		}
+		advice = words.Add(advice, n.Advice())
 	}
 	all = append(all, advice...)
 

@@ -225,6 +225,7 @@ func (j *Job) applyDisclosureRules() (err error) {
 	}
 
 	j.Sums.NoteOwners(j.owners)
+	j.Sums.NoteChanges(j.changedSince)
 
 	// A program's training and test patients are two groups, and each is compared with those of earlier studies.
 	if j.Study.Kind() == study.Program && j.Patients != nil {

@@ -62,7 +62,7 @@ func (q question) exposes(condition string, other question) (variable string, is
 	return "", false
 }
 
-// compareCodings returns a warning for each question of the new study that may read a few patients differently than an earlier one. The
+// compareCodings returns the pairs in which a question of the new study may read a few patients differently than an earlier one. The
 // groups of the new study have no hash.
 func (m *Memory) compareCodings(groups []store.Used) (found []Near) {
 	questions := byQuestion(groups)
@@ -84,7 +84,6 @@ func (m *Memory) compareCodings(groups []store.Used) (found []Near) {
 					More:   patients,
 					stored: before[0].Hash != "",
 				})
-				break
 			}
 		}
 	}

@@ -7,17 +7,12 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/analysis"
 	"consilium/model/plain"
 	"consilium/node/memory"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
 	"consilium/protocol"
 )
-
-// maxNearDifference is the largest number of patients by which two studies may differ to earn a warning about differencing. Ordinary
-// studies differ by a few patients with missing values, and people stop reading a warning that is always there.
-const maxNearDifference = 2
 
 // weigh returns the risks that need an approver's judgement, each with what can be done about it.
 func (p *Server) weigh(f *service.Shown) (points []string) {
@@ -32,22 +27,6 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 			"numbers. For real patients, ask your IT team for a new key first.", p.ownName()))
 	}
 
-	// Two results can only be subtracted if they have a variable in common.
-	for _, n := range f.Near {
-		// apart reports whether e is the study of n, and is known to share no variable with this one. Nil Items are unknown ones.
-		apart := func(e memory.Earlier) bool {
-			return e.Study == n.Study && e.Items != nil && sameItems(f, e.Items) == nil
-		}
-		if n.Fewer+n.More > maxNearDifference || slices.ContainsFunc(f.Earlier, apart) {
-			continue
-		}
-		title := n.Study
-		if m, err := f.Provenance.Entry.Catalogue.Find(n.Study, catalogue.Answered); err == nil {
-			title = m.Study.Spec.Called()
-		}
-		points = append(points, differencingWarning(n, title, by))
-	}
-
 	if f.Provenance.Stale != "" {
 		points = append(points, f.Provenance.Stale)
 	}
@@ -59,35 +38,6 @@ func (p *Server) weigh(f *service.Shown) (points []string) {
 			"read them. You can ask %s for a study that needs only totals.", p.ownName(), by))
 	}
 	return points
-}
-
-// differencingWarning warns of an earlier study whose patients differ by one or two, so that the difference of the results would
-// reveal their values.
-func differencingWarning(n memory.Near, title, by string) string {
-	// The sentence is about the earlier study, and Fewer and More about the new one, so the words are the other way round.
-	how := fmt.Sprintf("used %d more of your patients", n.Fewer)
-	if n.More > 0 {
-		how = fmt.Sprintf("used %d fewer of your patients", n.More)
-	}
-	if n.More > 0 && n.Fewer > 0 {
-		how = "used almost the same patients"
-	}
-	remedy := "use the same patients in both"
-	if item, isRecoded := analysis.CutExposed(n.Now.Condition); isRecoded {
-		how = fmt.Sprintf("may have read %s differently for %d of your patients", item, n.More)
-		remedy = "keep the earlier model"
-	}
-
-	whose := "that patient's"
-	if n.More+n.Fewer > 1 {
-		whose = "these patients'"
-	}
-	other := fmt.Sprintf("The earlier study “%s”", title)
-	if n.Study == n.Now.Study { // it may be a question of this very study
-		other = fmt.Sprintf("The question “%s”", n.Before)
-	}
-	return fmt.Sprintf("%s %s. A partner who compares the two results could work out %s values. "+
-		"You can ask %s to %s.", other, how, whose, by, remedy)
 }
 
 // revealed warns that all hospitals will read one hospital's own totals.
@@ -114,7 +64,7 @@ func earlierStudies(f *service.Shown) (all []earlier, note string) {
 	}
 
 	for _, e := range f.Earlier {
-		line := earlier{Title: e.Study, Near: 0 < e.Fewer+e.More && e.Fewer+e.More <= maxNearDifference,
+		line := earlier{Title: e.Study, Near: 0 < e.Fewer+e.More && e.Fewer+e.More < memory.Few,
 			Patients: "the same " + words.Thousands(e.Both)}
 		line.Items = cmp.Or(words.And(plain.Labels(sameItems(f, e.Items), f.Spec.Variables())), "none")
 		if e.Items == nil {

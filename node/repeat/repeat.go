@@ -33,7 +33,7 @@ func remedy(s *study.Study) string {
 		if nnetcall.DependsOnSeed(s.Questions()) {
 			change = "another seed or learning rate"
 		}
-		return "To avoid that, propose the study with " + change + `. Beside a rate, write optimiser = "adam".`
+		return "To avoid that, propose the study with " + change + "."
 	case study.Program: // its rounds get new random seeds in each study, which it may or may not use
 		return "A program that trains on random batches is not affected. For any other, propose the study with another learning rate."
 	}

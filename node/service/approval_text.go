@@ -106,7 +106,6 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	}
 
 	if j.Sums != nil {
-		shown.Near = j.Sums.Near()
 		shown.Earlier, shown.Unknown = j.Sums.Earlier()
 	} else if j.Together {
 		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."

@@ -153,10 +153,10 @@ func (s *Service) outageOf(study *proposal.Study) error {
 	return nil
 }
 
-// retryProgram lets a study that waits for this hospital's program restart, with the present settings and without its backoff.
+// retryProgram lets a study that waits for this hospital's program or consent restart, with the present settings and without its backoff.
 func (s *Service) retryProgram(study *proposal.Study) {
 	life := s.lifeOf(study)
-	if s.outageOf(study) == nil && !isOutage(life.Failure().Err) {
+	if err := life.Failure().Err; s.outageOf(study) == nil && !isOutage(err) && !errors.Is(err, errLacksConsent) {
 		return
 	}
 

@@ -13,14 +13,13 @@ import (
 	"consilium/protocol"
 )
 
-// topic is one of the general risks, the gravest first. A study has at most three, since an absence is no risk under noise.
+// topic is one of the general risks, the gravest first.
 type topic int
 
 const (
 	ofPatients   topic = iota // one member can learn about single patients
 	ofAbsence                 // one member can learn an absent hospital's totals
 	ofCoalitions              // several can learn a hospital's totals
-	ofNoiseGaps               // what differential privacy does not cover
 	special                   // to this study, and so not among the general risks
 )
 
@@ -33,9 +32,9 @@ type riskRule struct {
 }
 
 const (
-	omitted     = "-"
-	needsTrust  = "Approve only if you trust your partners."
-	hasNoRemedy = "No setting prevents that."
+	omitted          = "-"
+	nearNeedsConsent = "You can withhold your consent if an earlier study used nearly the same patients. That stops only accidents."
+	needsTrust       = "Approve only if you trust your partners."
 )
 
 // riskRules returns the rules for a study's reader. An entry without a rule counts as special, so a new risk is never lost.
@@ -57,7 +56,7 @@ func (s *Study) riskRules(m Members, proposer string) []riskRule {
 		{"chose the model's first weights", ofPatients, "", byNoise},
 		{"chose the model's weights", ofPatients, "", needsTrust},
 		{"cheats in its own numbers", ofPatients, "", needsTrust},
-		{"compares the exact results", ofPatients, "", "You are warned if an earlier study used nearly the same patients, and can then reject this one."},
+		{"compares the exact results", ofPatients, "", nearNeedsConsent},
 		{"protects each row", ofPatients, "", "If patients have several rows, your data team can name that column."},
 		{absenceRisk, ofAbsence, "If " + absent + " misses a round, any member can estimate its totals, often almost exactly, and " +
 			"perhaps a patient's outcome.", fmt.Sprintf("%s can make the study wait for all (smallest_set = %d).", proposer, all)},
@@ -68,8 +67,8 @@ func (s *Study) riskRules(m Members, proposer string) []riskRule {
 		{"must not side with any", ofCoalitions, "", ""},
 	}
 
-	for _, text := range append([]string{timingRisk}, uncoveredByNoise...) {
-		rules = append(rules, riskRule{text, ofNoiseGaps, "", hasNoRemedy})
+	for _, text := range append([]string{timingRisk}, uncoveredByNoise...) { // no decision of the reader's can change these
+		rules = append(rules, riskRule{text, special, omitted, ""})
 	}
 	if len(m.Others) == 1 { // nobody can collude, and describeCoalition has the sentence on cheating
 		return rules
@@ -194,7 +193,7 @@ func (s *Study) remedyForCoalitions(m Members, proposer string) string {
 
 	switch {
 	case harmful >= s.WithPatients(m.Thresholds.Parties)-1: // all others can subtract their own numbers from any total
-		return hasNoRemedy
+		return "No setting prevents that."
 	case harmful == e.Threshold && s.Scheme == protocol.SchemePaillier:
 		return "Under Paillier, no setting prevents that."
 	}

@@ -84,7 +84,7 @@ func TestEveryStudyHasAtMostThreeRisksWhoseRemediesWork(t *testing.T) {
 var (
 	raising = regexp.MustCompile(`H1 can raise that to (\w+) hospitals \((.*)\)\.`)
 	waiting = regexp.MustCompile(`wait for all \((.*)\)\.`)
-	remedy  = regexp.MustCompile(`H1 can |[Nn]o setting|Approve only|can then reject|Only differential|data team|must not side`)
+	remedy  = regexp.MustCompile(`H1 can |[Nn]o setting|Approve only|can withhold|Only differential|data team|must not side`)
 )
 
 func checkRisks(t *testing.T, s *Study, m Members, text string) {
@@ -103,7 +103,11 @@ func checkRisks(t *testing.T, s *Study, m Members, text string) {
 		isSummarised := slices.ContainsFunc([]string{noPrivacyRisk, standOutRisk, simplifyRisk, absenceRisk, leftOutRisk}, func(risk string) bool {
 			return strings.HasPrefix(entry, risk)
 		})
-		if n := strings.Count(shown, entry); !isSummarised && n != 1 {
+		want := 1
+		if entry == timingRisk || slices.Contains(uncoveredByNoise, entry) { // these are for --verbose
+			want = 0
+		}
+		if n := strings.Count(shown, entry); !isSummarised && n != want {
 			t.Errorf("the first screen has %q %d times", entry, n)
 		}
 	}
@@ -143,7 +147,7 @@ func TestARiskHasTheRemedyThatSuitsItsStudy(t *testing.T) {
 		"helpers = ['h1']\n" + approvable["generated"]:    {notAsItStands, "No setting"},
 		approvable["program"]:                             {byNoise, "misses a round", "three hospitals"},
 		approvable["no table"]:                            {notAsItStands, "misses a round", "three hospitals"},
-		approvable["adaptive"]:                            {"each row", "(smallest_set = 4, colluders = 2)", "does not hide"},
+		approvable["adaptive"]:                            {"each row", "(smallest_set = 4, colluders = 2)"},
 		approvable["noisy"]:                               {"No setting"},
 		approvable["question"]:                            {"several studies", "No setting"},
 	} {

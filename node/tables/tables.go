@@ -357,6 +357,21 @@ func Begun(study string) bool {
 	return err == nil
 }
 
+// ChangedSince returns by how many patients the table differs from the snapshot of the study with the given folder, if they are few, and
+// otherwise 0.
+func (t Table) ChangedSince(home, study string) (patients int) {
+	hash, err := os.ReadFile(filepath.Join(study, tableFile))
+	for found := err == nil; found && t.Hash != string(hash) && t.Cut.Changed > 0; t, found = Find(home, t.Cut.Before) {
+		if patients += t.Cut.Changed; patients >= fewChanges {
+			break
+		}
+		if t.Cut.Before == string(hash) {
+			return patients
+		}
+	}
+	return 0
+}
+
 // holds reports whether a snapshot has these rows.
 func (t Table) holds(rows []byte) bool {
 	how, err := os.ReadFile(filepath.Join(t.Folder, table.MappingFile))

@@ -92,14 +92,17 @@ class Federation:
 
     def ask(self, questions: Questions, *, purpose: str, name: Optional[str] = None, population: Optional[str] = None,
             reveal: Optional[str] = None, helpers: Union[str, Iterable[str]] = (), again: bool = False,
-            reveals: Union[str, Iterable[str]] = (), privacy: Optional[float] = None, exact: bool = False) -> Study:
+            reveals: Union[str, Iterable[str]] = (), privacy: Optional[float] = None, exact: bool = False,
+            differs_from: Union[str, Iterable[str]] = ()) -> Study:
         """Proposes a study and does not wait. The same questions once more are the same study, unless `again`. `reveals` names the
         hospitals whose own totals may follow from this study and an earlier one, as when one is left out for validation. A call of
-        nnet needs `privacy`, the epsilon of differential privacy, or `exact`, under which any member may reconstruct a patient."""
+        nnet needs `privacy`, the epsilon of differential privacy, or `exact`, under which any member may reconstruct a patient.
+        `differs_from` names the earlier studies from which you accept that this one differs by a few patients, whom that may reveal."""
         files = {"study.toml": _study_file(_with_titles(questions), name, purpose, population, reveal, helpers, reveals, privacy)}
         if self.dictionary:
             files["dictionary.toml"] = _read(self.dictionary)
         more = [flag for flag, is_set in (("--again", again), ("--exact", exact)) if is_set]
+        more += [f"--differs-from={earlier}" for earlier in _names(differs_from)]
         return Study(self._program, self._program.here("study", "propose", "-", *more, text=json.dumps(files)))
 
     def study(self, name: str) -> Study:

@@ -27,12 +27,13 @@ print.consilium_federation <- function(x, ...) {
 }
 
 ask <- function(federation, ..., purpose, name = NULL, population = NULL, reveal = NULL, helpers = NULL,
-                wait = TRUE, again = FALSE, privacy = NULL, complete = NULL, reveals = NULL, exact = FALSE) {
+                wait = TRUE, again = FALSE, privacy = NULL, complete = NULL, reveals = NULL, exact = FALSE,
+                differs_from = NULL) {
   asked <- questions(substitute(list(...)), parent.frame(), at(federation, "study", "variables")$questions)
   files <- list(study.toml = study_file(asked, name, purpose, population, reveal, helpers, privacy, complete, reveals))
   files$dictionary.toml <- if (!is.null(federation$dictionary)) file_text(federation$dictionary)
   s <- at(federation, "study", "propose", "-", if (again) "--again", if (exact) "--exact",
-          text = jsonlite::toJSON(files, auto_unbox = TRUE))
+          sprintf("--differs-from=%s", as.character(differs_from)), text = jsonlite::toJSON(files, auto_unbox = TRUE))
   if (s$proposed) message("Proposed ", s$name, if (s$state == "draft") " as a draft", ". study(federation, \"", s$name, "\") finds it again, even if this R session ends.")
   if (length(s$changes)) {
     warning("Nothing was proposed: this is the study of ", s$asked, ". ", paste(s$changes, collapse = " "),

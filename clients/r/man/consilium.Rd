@@ -17,7 +17,7 @@ variables(federation)
 studies(federation)
 ask(federation, ..., purpose, name = NULL, population = NULL, reveal = NULL, helpers = NULL,
     wait = TRUE, again = FALSE, privacy = NULL, complete = NULL, reveals = NULL,
-    exact = FALSE)
+    exact = FALSE, differs_from = NULL)
 study(federation, name, wait = FALSE)
 training(federation, name, which = 1)
 rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population = NULL)
@@ -43,6 +43,8 @@ rehearse(tables, ..., program = "hospital-node", dictionary = NULL, population =
   \item{privacy}{the epsilon of differential privacy for the whole study. Without it the answers are exact.}
   \item{exact}{train an \code{nnet} without \code{privacy}, although any member may then reconstruct a patient. Every approval has
     to repeat it.}
+  \item{differs_from}{names of earlier studies from which you accept that this one differs by a few patients, whom a comparison
+    may reveal.}
   \item{complete}{\code{TRUE}, or names of variables: all questions use the patients who have all of these.}
   \item{tables}{a data frame or a CSV file for each hospital. A single one is dealt out to four.}
 }

@@ -88,6 +88,13 @@ func ExactFlag(cmd *cobra.Command, exact *bool) {
 	_ = cmd.Flags().SetAnnotation("exact", TypedOnlyAnnotation, []string{}) // it exists
 }
 
+// DiffersFromFlag defines --differs-from, which is a person's consent too.
+func DiffersFromFlag(cmd *cobra.Command, studies *[]string) {
+	cmd.Flags().StringArrayVar(studies, "differs-from", nil,
+		"consent although comparing with the named earlier study may reveal the few patients by whom they differ; repeatable")
+	_ = cmd.Flags().SetAnnotation("differs-from", TypedOnlyAnnotation, []string{}) // it exists
+}
+
 // CheckHome refuses a command without the home that it needs.
 func CheckHome(cmd *cobra.Command) error {
 	if flag := cmd.Flags().Lookup("home"); flag != nil && flag.Value.String() == "" {

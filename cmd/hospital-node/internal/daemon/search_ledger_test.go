@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"sync"
 	"time"
@@ -77,6 +78,10 @@ func (l *ledger) find(hash string) *facts {
 func (m *member) submit(w service.Wanted) (*service.Shown, error) {
 	w.Accept = append(w.Accept, service.Exact)
 	shown, refusal := m.client.Propose(m.t.Context(), w)
+	if codes := askedConsents(refusal); codes != nil {
+		w.Accept = append(w.Accept, codes...)
+		shown, refusal = m.client.Propose(m.t.Context(), w)
+	}
 	if m.ledger == nil {
 		return shown, refusal
 	}
@@ -92,6 +97,14 @@ func (m *member) submit(w service.Wanted) (*service.Shown, error) {
 		}
 	}
 	return shown, refusal
+}
+
+// askedConsents returns the consents to earlier studies whose flags a refusal prints.
+func askedConsents(refusal any) (codes []string) {
+	for _, match := range regexp.MustCompile(`--differs-from ([\w-]+)`).FindAllStringSubmatch(fmt.Sprint(refusal), -1) {
+		codes = append(codes, service.DiffersFrom(match[1]))
+	}
+	return codes
 }
 
 func (l *ledger) noteProposal(by string, study *proposal.Study, r *roster.Roster, text string) {

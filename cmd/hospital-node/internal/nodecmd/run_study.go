@@ -25,9 +25,12 @@ import (
 	"consilium/node/job"
 	"consilium/node/migrate"
 	"consilium/node/record"
+	"consilium/node/repeat"
 	"consilium/node/roster"
 	"consilium/node/rounds"
+	"consilium/node/service"
 	"consilium/node/study"
+	"consilium/node/study/catalogue"
 	"consilium/node/tables"
 	"consilium/protocol"
 	"consilium/protocol/spdz/learning"
@@ -48,8 +51,9 @@ type runFlags struct {
 	approve  []string
 	control  int
 
-	asWritten bool
-	exact     bool
+	asWritten   bool
+	exact       bool
+	differsFrom []string
 }
 
 // NewRun returns the command `run`.
@@ -84,6 +88,7 @@ func NewRun(a *cli.App) *cobra.Command {
 	flags.StringArrayVar(&f.approve, "approve", nil,
 		"consent to the study's revealing the named hospital's own totals; repeatable")
 	cli.ExactFlag(cmd, &f.exact)
+	cli.DiffersFromFlag(cmd, &f.differsFrom)
 	flags.IntVar(&f.control, "control", 0, "inherited socket of the testnet that starts this node and injects its faults")
 	_ = flags.MarkHidden("control")
 	return cmd
@@ -313,12 +318,21 @@ func (f *runFlags) checkExact(s *study.Study, isBegun bool) error {
 	return fmt.Errorf("%s: %s %s", f.study, s.ExactRisk(), advice)
 }
 
-// checkConsent refuses a study that shows hospitals' own totals, unless the person who starts it has agreed. Invented rows need no
-// consent, nor do testnets, which remember no sums.
+// checkConsent refuses a study that shows hospitals' own totals or a few patients, unless the person who starts it has agreed. Invented
+// rows need no consent, nor do testnets, which remember no sums.
 func (f *runFlags) checkConsent(a *cli.App, j *job.Job) error {
 	if j.Sums == nil {
 		return nil
 	}
+
+	var codes []string
+	for _, earlier := range f.differsFrom {
+		codes = append(codes, service.DiffersFrom(earlier))
+	}
+	if err := errors.Join(service.CheckNear(j, codes), checkCarry(j)); err != nil {
+		return err
+	}
+
 	reveals := j.Study.Reveals
 	// --timeout also limits the wait for the hospitals that were in earlier sums.
 	j.Sums.Wait = f.timeout
@@ -331,6 +345,27 @@ func (f *runFlags) checkConsent(a *cli.App, j *job.Job) error {
 		return fmt.Errorf("%s. If you agree, start it with %s", sentence, flags)
 	}
 	a.Progressf("%s. You agreed with %s", sentence, flags)
+	return nil
+}
+
+// checkCarry compares a study with the earlier ones of its home, as a node does for a proposal. It refuses where a proposal would inherit
+// carry, since hospitals with different histories would otherwise make different studies of one file.
+func checkCarry(j *job.Job) error {
+	earlier, err := job.EarlierByHand(j.Home, j.Study)
+	if err != nil {
+		return err
+	}
+
+	if studies, err := catalogue.Read(j.Home); err == nil { // with --roster, the home may have none
+		for _, e := range studies.Entries {
+			if e.Study != nil && e.Study.Begun() {
+				earlier = append(earlier, e.Study.Spec)
+			}
+		}
+	}
+	if err := (repeat.Comparison{Home: j.Home, Members: j.Roster, Study: j.Study, Earlier: earlier}).CheckCarry(); err != nil {
+		return fmt.Errorf("study %s cannot run: %w", j.Study.Name, err)
+	}
 	return nil
 }
 

@@ -24,22 +24,25 @@ import (
 
 // Flags are the flags of the subcommands of `study`, each of which defines those that it needs.
 type Flags struct {
-	Home    string
-	As      string
-	reason  string
-	since   string
-	files   string
-	folder  string
-	merged  []string
-	Reveals []string
-	Exact   bool
-	Again   bool
-	Draft   bool
-	timeout time.Duration
-	timed   bool // --timeout was given
+	Home        string
+	As          string
+	reason      string
+	since       string
+	files       string
+	folder      string
+	merged      []string
+	Reveals     []string
+	DiffersFrom []string
+	Exact       bool
+	Again       bool
+	Draft       bool
+	timeout     time.Duration
+	timed       bool // --timeout was given
 }
 
-func (f *Flags) DefineReveals(c *cobra.Command) {
+// DefineConsents defines the flags by which both a proposer and an approver accept a comparison with earlier studies.
+func (f *Flags) DefineConsents(c *cobra.Command) {
+	cli.DiffersFromFlag(c, &f.DiffersFrom)
 	c.Flags().StringArrayVar(&f.Reveals, "reveals", nil, "consent to the study's revealing the named hospital's own totals; repeatable")
 }
 
@@ -50,6 +53,9 @@ func (f *Flags) Accepts() (codes []string) {
 	}
 	for _, hospital := range f.Reveals {
 		codes = append(codes, service.Reveals(hospital))
+	}
+	for _, earlier := range f.DiffersFrom {
+		codes = append(codes, service.DiffersFrom(earlier))
 	}
 	for _, input := range f.merged {
 		codes = append(codes, outofrange.MergedConsent+input)
@@ -98,7 +104,7 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 		}
 		switch use {
 		case "approve":
-			f.DefineReveals(c)
+			f.DefineConsents(c)
 			f.DefineFolder(c)
 			cli.ExactFlag(c, &f.Exact)
 			c.Flags().StringArrayVar(&f.merged, "merged", nil,

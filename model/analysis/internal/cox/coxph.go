@@ -2,6 +2,7 @@ package cox
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"math"
 	"slices"
@@ -122,6 +123,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 		Parameters: 1 + len(p.Design.Columns),
 	}
 
+	spec.Retired = p.checkOutcomeAmongTerms(o)
 	if p.Uncensored { // a hospital contributes to the likelihood through the order of its times
 		spec.MustVary = p.Exit.Name
 	}
@@ -369,7 +371,24 @@ func (p Model) Result(state engine.State) result.Answer {
 	return a
 }
 
-// warnOfOutcomeAmongTerms adds R's warning about a term such as age:log(time), which is often meant as an effect that changes with time.
+// checkOutcomeAmongTerms refuses a term such as age:log(time), which is often meant as an effect that changes with time. A variable that
+// is only a part of the time, as the date of entry can be, may be known at the start.
+func (p Model) checkOutcomeAmongTerms(o rcall.Options) error {
+	for _, v := range []*table.Variable{p.Exit, p.Event} {
+		reads := []string{v.Name}
+		if made := o.FindDerived(v.Name); made != nil {
+			reads = made.Reads
+		}
+		if len(reads) == 1 && slices.Contains(p.onBothSides, reads[0]) {
+			return fmt.Errorf("%s is on both sides of the formula, so the estimates would be biased: a term with the patient's own outcome "+
+				"is no time-dependent covariate. Leave it out; with strata(hospital) the answer tests whether hazard ratios change with time",
+				reads[0])
+		}
+	}
+	return nil
+}
+
+// warnOfOutcomeAmongTerms adds R's warning about the other variables that are on both sides.
 func (p Model) warnOfOutcomeAmongTerms(a *result.Answer) {
 	if len(p.onBothSides) > 0 {
 		engine.AddNote(a, "Warning: a variable appears on both the left and right sides of the formula: "+words.And(p.onBothSides)+

@@ -13,6 +13,8 @@ import (
 // its sums distinguish. The disclosure rules are applied to the Spec before the method takes its first step.
 type Spec struct {
 	Method Method
+	// Retired says why no new study may ask the question, which a stored one may have asked. It is nil for most.
+	Retired error
 
 	Needs    []string // variables without which a patient is left out
 	Optional []string // optional variables, each of which has to be present at enough hospitals
