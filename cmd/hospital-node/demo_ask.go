@@ -75,13 +75,13 @@ func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v ve
 	return &askedReport{answers, titledAnswers(page)}, err
 }
 
-// reseededCommand returns the demo of --outcome as a call with another seed, which --seed does not reach. It returns "" without hidden
-// units, where every seed ends in the same optimum.
+// reseededCommand returns the demo of --outcome as a call with another seed, which --seed does not reach. It returns "" without trained
+// hidden units, where every seed ends in the same optimum.
 func (d *design) reseededCommand() string {
 	if d.resolved == nil {
 		return ""
 	}
-	if call, _ := nnetcall.Read(d.resolved.Call.Text); !call.Has("hidden") || call.Has("seed") {
+	if call, _ := nnetcall.Read(d.resolved.Call.Text); !call.Has("hidden") || call.Has("seed") || d.isAdaptive() {
 		return ""
 	}
 

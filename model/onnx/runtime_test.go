@@ -17,6 +17,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
+	"consilium/model/privacy"
 	"consilium/model/table"
 )
 
@@ -287,6 +288,36 @@ func TestIndicatorsOfGapsAndTheCutoffInAnotherRuntime(t *testing.T) {
 			t.Errorf("row %d: onnxruntime says %v and this program %v, want %v", row, first(got[row:row+1]), own, want)
 		}
 	}
+}
+
+func TestChosenUnitsInAnotherRuntime(t *testing.T) {
+	d, err := table.ParseDictionary([]byte("[variable]\ndose = { range = [-1e9, 1e9] }\nward = { levels = ['east', 'west'] }\n" +
+		"stay = { range = [-1e9, 1e9] }"))
+	require.NoError(t, err)
+	rows := &table.Table{Dictionary: d, Rows: 600, Columns: map[string][]float64{}}
+	for row := range rows.Rows {
+		dose, ward := float64(row%41-20), float64(row%2)
+		for name, x := range map[string]float64{"dose": dose, "ward": ward, "stay": 2*math.Abs(dose) + dose*(2*ward-1)} {
+			rows.Columns[name] = append(rows.Columns[name], x)
+		}
+	}
+	rows.Columns["dose"][0], rows.Columns["dose"][1] = math.NaN(), 1e6
+
+	q, err := analysis.Ask("nnet(stay ~ ., adaptive = TRUE, revision = 4, hidden = 8)", analysis.Context{Dictionary: d, Private: true})
+	require.NoError(t, err)
+	n, err := analysis.Together{q}.WithSampling(privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 1}, 1)
+	require.NoError(t, err)
+	known := analysis.Known{}
+	for n.Next(known) > 0 {
+		known, err = n.Take(known, n.Add(known, rows, [32]byte{}))
+		require.NoError(t, err)
+	}
+
+	m := n.Questions().Answer(known)[0].Model
+	if m.Network.Activation != "relu" {
+		t.Fatal("no units were chosen")
+	}
+	same(t, m, rows)
 }
 
 func TestHeartInAnotherRuntime(t *testing.T) {

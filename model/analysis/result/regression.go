@@ -88,6 +88,6 @@ type Network struct {
 	Mean       []float64 `json:"mean"`
 	SD         []float64 `json:"sd"`         // 1 where a column is the same in all patients
 	Hidden     []int     `json:"hidden"`     // units of each hidden layer
-	Activation string    `json:"activation"` // of hidden units: "tanh"
+	Activation string    `json:"activation"` // of hidden units: "tanh", or "relu" if they were chosen
 	Weights    []float64 `json:"weights"`    // layer by layer, unit by unit, the bias of each first
 }

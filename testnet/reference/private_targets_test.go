@@ -1,0 +1,324 @@
+//go:build long
+
+package reference_test
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/csv"
+	"fmt"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/stat"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model"
+	"consilium/model/analysis"
+	"consilium/model/curve"
+	"consilium/model/fitted"
+	"consilium/model/nnetcall"
+	"consilium/model/outcome"
+	"consilium/model/privacy"
+	"consilium/model/table"
+	"consilium/testnet/reference"
+)
+
+// This file measures the private default of --outcome, for docs/reference/performance.md.
+
+// folds is the number of parts of each hospital's patients, of which a split tests on one.
+const folds = 5
+
+// reading is a cohort as a study reads it for one call.
+type reading struct {
+	call   string
+	tables []*table.Table
+	ranks  [][]float64 // of each row, in a random order of all patients from 0 to 1; the same in all readings of a cohort
+}
+
+// read drafts a dictionary, and reads all hospitals by it. A private draft stems from the proposer alone. An exact one has seen all
+// tables, so that its ranges cost the baseline no value.
+func (c cohort) read(t *testing.T, r outcome.Request) reading {
+	r.Term, r.Inputs = "y", c.header[:len(c.header)-1]
+	if !r.IsPrivate {
+		r.Options = []nnetcall.Option{{Name: "test", Value: "0"}}
+	}
+	call := outcome.Write(r).Text
+
+	var mappings []*table.Mapping
+	for h, rows := range c.hospitals {
+		var text bytes.Buffer
+		require.NoError(t, csv.NewWriter(&text).WriteAll(append([][]string{c.header}, rows...)))
+		file := filepath.Join(t.TempDir(), fmt.Sprint(h, ".csv"))
+		require.NoError(t, os.WriteFile(file, text.Bytes(), 0o600))
+
+		options := outcome.DraftOptions([]string{call})
+		options.Tolerance = outcome.ToleranceOf([]string{call}, outcome.Selection{})
+		mappings = append(mappings, &table.Mapping{File: file, Lenient: true, Options: options})
+	}
+
+	var d *table.Dictionary
+	if r.IsPrivate {
+		var err error
+		d, _, _, _, err = table.Together(t.Context(), mappings[:1], nil)
+		require.NoError(t, err)
+	}
+	_, tables, _, _, err := table.Together(t.Context(), mappings, d)
+	require.NoError(t, err)
+
+	read := reading{call: call, tables: tables}
+	random := rand.New(rand.NewPCG(1, 2))
+	for h, rows := range tables {
+		if rows.Rows != len(c.hospitals[h]) {
+			t.Fatalf("%s reads %d of %d rows", call, rows.Rows, len(c.hospitals[h]))
+		}
+		var ranks []float64
+		for _, place := range random.Perm(rows.Rows) {
+			ranks = append(ranks, (float64(place)+0.5)/float64(rows.Rows))
+		}
+		read.ranks = append(read.ranks, ranks)
+	}
+	return read
+}
+
+// split tests on one fold of each hospital. It trains on the others, or on so many of their patients if that is not 0.
+func (r reading) split(fold, patients int) (train, test []*table.Table) {
+	all := 0
+	for _, rows := range r.tables {
+		all += rows.Rows
+	}
+	share := 1 - 1.0/folds
+	if patients > 0 {
+		share = float64(patients) / float64(all)
+	}
+
+	for h, rows := range r.tables {
+		place := func(row int) float64 { return math.Mod(r.ranks[h][row]+float64(fold)/folds, 1) }
+		train = append(train, rows.Select(func(row int) bool { return place(row) < share }))
+		test = append(test, rows.Select(func(row int) bool { return place(row) >= 1-1.0/folds }))
+	}
+	return train, test
+}
+
+func (r reading) ask(t *testing.T, c analysis.Context) analysis.Together {
+	c.Dictionary = r.tables[0].Dictionary
+	q, err := analysis.Ask(r.call, c)
+	require.NoError(t, err)
+	return analysis.Together{q}
+}
+
+// trainExactly returns the model of some tables, or nil.
+func (r reading) trainExactly(t *testing.T, tables ...*table.Table) *fitted.Model {
+	network := r.ask(t, analysis.Context{Exact: true}).Unlimited().Cached(tables...).Baseline()
+	if known := reference.Train(t.Context(), network, tables...); known != nil {
+		return network.Trainings(known)[0].Model
+	}
+	return nil
+}
+
+// trainPrivately returns the model at ε = 3, or nil if it is refused. Each sum has the noise that nodes add, which suffices if one member
+// subtracts its own. The largest hospital misses so many gradients from the fifth on.
+func (r reading) trainPrivately(t *testing.T, tables []*table.Table, seed, missed int) *fitted.Model {
+	smallest := max(3, len(tables)-1)
+	n, err := r.ask(t, analysis.Context{Private: true}).WithSampling(privacy.Settings{Epsilon: 3, Delta: 1e-5, Noises: smallest - 1}, len(tables))
+	require.NoError(t, err)
+	n.SetSmallest(smallest)
+	largest := slices.MaxFunc(tables, func(a, b *table.Table) int { return a.Rows - b.Rows })
+
+	known := analysis.Known{}
+	for round := 0; n.Next(known) > 0; round++ {
+		present := slices.Clone(tables)
+		if step := n.Questions().TrainingRound(known); step >= 5 && step < 5+missed {
+			present = slices.DeleteFunc(present, func(rows *table.Table) bool { return rows == largest })
+		}
+
+		sum := make([]int64, n.Next(known))
+		for h, rows := range present {
+			words := n.AddWithSurplus(known, rows, [32]byte{}, len(present)-smallest)
+			privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, seed, round, h)))
+			for i, word := range words {
+				sum[i] += word
+			}
+		}
+		known, err = n.Take(known, sum)
+		require.NoError(t, err)
+	}
+	return n.Questions().Answer(known)[0].Model
+}
+
+func predict(m *fitted.Model, test []*table.Table) (predicted, observed []float64) {
+	for _, rows := range test {
+		predicted = append(predicted, m.Predict(rows)...)
+		observed = append(observed, rows.Columns["y"]...)
+	}
+	return predicted, observed
+}
+
+// auc counts a missing model as a constant.
+func auc(m *fitted.Model, test []*table.Table) float64 {
+	if m == nil {
+		return 0.5
+	}
+	risks, events := predict(m, test)
+	return curve.MeasureAUC("auc", risks, events, 0)[0].Estimate
+}
+
+// calibrationSlope fits a logistic regression of the events on the predicted log-odds, by half steps of Newton's method.
+func calibrationSlope(m *fitted.Model, test []*table.Table) (slope float64) {
+	risks, events := predict(m, test)
+	intercept := 0.0
+	for range 40 {
+		var byIntercept, bySlope, a, b, c float64
+		for i, risk := range risks {
+			x := max(-9, min(9, math.Log(risk/(1-risk))))
+			p := model.Sigmoid(intercept + slope*x)
+			byIntercept += events[i] - p
+			bySlope += (events[i] - p) * x
+			a += p * (1 - p)
+			b += p * (1 - p) * x
+			c += p * (1 - p) * x * x
+		}
+		intercept += (c*byIntercept - b*bySlope) / (a*c - b*b) / 2
+		slope += (a*bySlope - b*byIntercept) / (a*c - b*b) / 2
+	}
+	return slope
+}
+
+func median(values []float64) float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
+}
+
+// figures collects values by their name.
+type figures map[string][]float64
+
+func (f figures) add(name string, value float64) { f[name] = append(f[name], value) }
+
+func indicator(yes bool) float64 {
+	if yes {
+		return 1
+	}
+	return 0
+}
+
+// measure returns a task's figures for each split.
+func (k task) measure(t *testing.T, splits int) figures {
+	c := k.read(t)
+	exact := c.read(t, outcome.Request{})
+	regression, network := c.read(t, outcome.Request{IsPrivate: true}), c.read(t, outcome.Request{IsPrivate: true, HasHiddenLayer: true})
+
+	f := figures{}
+	for fold := range splits {
+		for _, patients := range []int{0, 1000, 500} {
+			train, test := exact.split(fold, patients)
+			pooled := auc(exact.trainExactly(t, train...), test)
+			var alone []float64
+			for _, own := range train {
+				alone = append(alone, auc(exact.trainExactly(t, own), test))
+			}
+
+			judge := func(name string, r reading) (own float64) {
+				train, test := r.split(fold, patients)
+				m := r.trainPrivately(t, train, fold, 0)
+				own = auc(m, test)
+				f.add(name+": AUC less the exact one", own-pooled)
+				f.add(name+": AUC less the median hospital's", own-median(alone))
+				f.add(name+": refused", indicator(m == nil))
+				if m != nil {
+					f.add(name+": calibration slope", calibrationSlope(m, test))
+				}
+				return own
+			}
+			if patients > 0 {
+				judge(fmt.Sprint(patients, " patients"), regression)
+				continue
+			}
+
+			f.add("exact AUC", pooled)
+			judge("mlp", network)
+			full := judge("regression", regression)
+			if train, test := regression.split(fold, 0); len(train) > 3 {
+				f.add("cost of an absence", full-auc(regression.trainPrivately(t, train, fold, 11), test))
+			}
+		}
+	}
+	return f
+}
+
+func TestThePrivateDefaultMeetsItsTargetsOnRealCentres(t *testing.T) {
+	tasks := binaryTasks
+	if long.IsSampled() {
+		tasks = []task{tasks[0], tasks[3], tasks[5], tasks[9], tasks[15]}
+	}
+
+	byTask := figures{} // the means over the splits
+	for _, k := range tasks {
+		means := map[string]float64{}
+		for name, values := range k.measure(t, long.Size(3, 2, 3)) {
+			means[name] = stat.Mean(values, nil)
+			byTask.add(name, means[name])
+		}
+		t.Logf("%s: exact %.3f, regression %+.3f, mlp %+.3f, slope %.2f", k, means["exact AUC"],
+			means["regression: AUC less the exact one"], means["mlp: AUC less the exact one"], means["regression: calibration slope"])
+	}
+	countPositive := func(values []float64) int { return floats.Count(func(x float64) bool { return x > 0 }, values) }
+	for _, name := range slices.Sorted(maps.Keys(byTask)) {
+		v := byTask[name]
+		t.Logf("%s: median %.3f, mean %.3f, from %.3f to %.3f, positive in %d of %d", name, median(v), stat.Mean(v, nil), slices.Min(v),
+			slices.Max(v), countPositive(v), len(v))
+	}
+
+	for _, name := range []string{"regression", "mlp"} {
+		if gaps := byTask[name+": AUC less the exact one"]; !(median(gaps) >= -0.01) || !(slices.Min(gaps) >= -0.03) {
+			t.Errorf("%s: the AUCs less the exact ones are %.3f, want a median of at least -0.01, and none below -0.03", name, gaps)
+		}
+		if wins := countPositive(byTask[name+": AUC less the median hospital's"]); 5*wins < 4*len(tasks) {
+			t.Errorf("%s beats the median hospital in %d of %d tasks, want four in five", name, wins, len(tasks))
+		}
+		if slope := median(byTask[name+": calibration slope"]); !(slope >= 0.8 && slope <= 1.25) {
+			t.Errorf("%s: the median calibration slope is %.2f, want 0.8 to 1.25", name, slope)
+		}
+	}
+	if cost := median(byTask["cost of an absence"]); !(cost <= 0.01) {
+		t.Errorf("an absence costs an AUC of %.3f in the median, want at most 0.01", cost)
+	}
+}
+
+func TestThePrivateDefaultKeepsTheMeanOfALongTail(t *testing.T) {
+	for _, k := range longTailedTasks {
+		r := k.read(t).read(t, outcome.Request{IsPrivate: true})
+		var predicted, observed float64
+		for fold := range folds {
+			train, test := r.split(fold, 0)
+			own, outcomes := predict(r.trainPrivately(t, train, fold, 0), test)
+			predicted += floats.Sum(own)
+			observed += floats.Sum(outcomes)
+		}
+
+		t.Logf("%s: the mean prediction is %.3f of the true mean", k, predicted/observed)
+		if !(math.Abs(predicted/observed-1) <= 0.15) {
+			t.Errorf("%s: want 0.85 to 1.15", k)
+		}
+	}
+}
+
+func TestThePrivateDefaultLearnsTheReadmesNetwork(t *testing.T) {
+	r := readmeCohort(t).read(t, outcome.Request{IsPrivate: true, HasHiddenLayer: true})
+	var aucs []float64
+	for seed := range 4 * folds {
+		train, test := r.split(seed%folds, 0)
+		aucs = append(aucs, auc(r.trainPrivately(t, train, seed, 0), test))
+	}
+
+	t.Logf("the AUC has a mean of %.3f, from %.3f to %.3f", stat.Mean(aucs, nil), slices.Min(aucs), slices.Max(aucs))
+	if !(stat.Mean(aucs, nil) >= 0.92) {
+		t.Error("want at least 0.92")
+	}
+}
