@@ -27,7 +27,7 @@ var comparedMetrics = []struct{ name, label string }{
 // network that has no such baselines: the noise of DP-SGD is sized for the federation, and a large one would take too long.
 func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
 	if r.comparePrivately != nil {
-		return r.comparePrivately(ctx)
+		return r.comparePrivately(ctx, r.known)
 	}
 	if r.Noise || r.Training == nil || ask.Questions.Weights() > reference.MaxComparedWeights {
 		return ""

@@ -5,26 +5,31 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/curve"
 	"consilium/model/nnetcall"
+	"consilium/model/outcome"
 	"consilium/model/table"
-	"consilium/node/rounds"
-	"consilium/protocol"
 	"consilium/testnet/reference"
 )
 
-// comparePrivately is compareAlone for a network with adaptive = TRUE, and adds the exact model of all hospitals. Such a network holds
-// nobody back, so it is trained again without the test patients. It returns "" for other questions.
-func (q *questions) comparePrivately(ctx context.Context) string {
+// comparePrivately is compareAlone for a network with adaptive = TRUE, whose final state is saved. It adds the exact model of all
+// hospitals. It returns "" for other questions.
+func (q *questions) comparePrivately(ctx context.Context, saved analysis.Known) string {
 	exact := q.exactNetwork()
 	if exact == nil || exact.Weights() > reference.MaxComparedWeights {
 		return ""
 	}
 
-	train, test := reference.Split(q.Tables)
+	_, test := reference.Split(q.Tables)
+	private, isTrained := q.private.EvaluateLearned(saved, test)
+	if !isTrained {
+		return ""
+	}
+
 	exact = exact.Cached(q.Tables...).Baseline()
 	known := reference.Train(ctx, exact, q.Tables...)
 	joint, isTested := exact.EvaluatePooled(known, q.Tables...)[0]
@@ -46,33 +51,25 @@ func (q *questions) comparePrivately(ctx context.Context) string {
 		models = append(models, exact.EvaluatePooled(reference.Train(ctx, exact, own), q.Tables...)[0])
 	}
 	rows = append(rows, []string{"all together, exact", words.Thousands(total)})
-	models = append(models, joint)
+	rows = append(rows, []string{"all together, private", words.Thousands(total + private.Tested)})
+	addMetrics(rows, append(models, joint, private))
 
-	remark := "For this table the private model was trained again without the test patients. The saved one has learned from all.\n"
-	if private, isTrained := q.Questions.EvaluatePooled(q.trainAgain(ctx, train), test...)[0]; isTrained {
-		rows = append(rows, []string{"all together, private", words.Thousands(total)})
-		models = append(models, private)
-	} else {
-		remark = "The private model is missing here, since too few patients remain without the test patients.\n"
-	}
-	addMetrics(rows, models)
-	return comparisonText(fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, "test "+unit)), rows) + remark
+	return comparisonText(fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, "test "+unit)), rows) +
+		"The last row is the saved model. It has learned from all patients, so each is scored without their own influence.\n"
 }
 
-// exactNetwork returns the network of an adaptive call as it would be trained without privacy, or nil.
+// exactNetwork returns the network of an adaptive call as --exact would train it, or nil.
 func (q *questions) exactNetwork() analysis.Together {
 	call, _ := nnetcall.Only([]string{q.Questions[0].Text})
 	if q.private == nil || !call.IsTrue("adaptive") || call.Has("subset") || q.study.Complete != nil {
 		return nil
 	}
 
-	options := []nnetcall.Option{
-		{Name: "decay", Value: "1"}, {Name: "missing", Value: `"typical"`}, {Name: "optimiser", Value: `"carried-lbfgs"`},
-	}
-	if call.Has("hidden") {
-		options = append(options, nnetcall.Option{Name: "hidden", Value: call.Option("hidden")})
-	}
-	text := nnetcall.Write(call.Outcome.String()+" ~ "+call.Inputs.String(), options, nil)
+	term := call.Outcome.String()
+	inputs := q.Questions.Variables()[1:] // only their number counts
+	text := outcome.Write(outcome.Request{Term: term, Inputs: inputs, HasHiddenLayer: call.Has("hidden")}).Text
+	text = strings.Replace(text, term+" ~ .", term+" ~ "+call.Inputs.String(), 1)
+
 	exact, err := analysis.Ask(text, analysis.Context{Dictionary: withObservedRanges(q.Tables), Exact: true})
 	if err != nil { // as for an input that the dictionary computes from several
 		return nil
@@ -95,25 +92,4 @@ func withObservedRanges(tables []*table.Table) *table.Dictionary {
 		}
 	}
 	return &d
-}
-
-// trainAgain trains the private network on other tables, with the noise that the nodes would add. It returns nil if that fails.
-func (q *questions) trainAgain(ctx context.Context, tables []*table.Table) (known analysis.Known) {
-	plain := q.plain()
-	plain.Work = func(p protocol.Party) rounds.Work {
-		return rounds.PrivateNetwork{Network: q.private, Rows: tables[p-1]}
-	}
-	var all []protocol.Party
-	for i := range tables {
-		all = append(all, protocol.Party(i+1))
-	}
-
-	state, err := plain.Work(1).Start()
-	for plain.Number = 1; err == nil && ctx.Err() == nil; plain.Number++ {
-		if err = known.UnmarshalBinary(state); err == nil && q.private.Next(known) == 0 {
-			return known
-		}
-		_, state, err = plain.Round(state, all)
-	}
-	return nil
 }

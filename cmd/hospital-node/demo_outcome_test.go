@@ -95,7 +95,7 @@ func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model")
-	w.expect(printed, "Training a regression", "32 sums", "22 were training steps", "estimated through noise", "bern alone", "The saved one has learned from all")
+	w.expect(printed, "Training a regression", "32 sums", "22 were training steps", "estimated through noise", "bern alone", "The last row is the saved model")
 	w.expect(w.read("model/index.html"), "estimated through noise from the training patients")
 	for _, untrue := range []string{"The remedies are", "All other rounds wait", "No patient was held back"} {
 		if strings.Contains(printed, untrue) {

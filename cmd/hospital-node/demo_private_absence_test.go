@@ -2,6 +2,8 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -59,5 +61,35 @@ func TestTheSumsBeforeAPrivateGradientWaitForEveryHospital(t *testing.T) {
 	printed := typeCommand(t, exitInput, strings.Fields("demo ../../examples/dropouts/patients.csv --outcome readmitted --privacy 3 --drop 1@3")...)
 	if !strings.Contains(printed, "write 1@train3") {
 		t.Errorf("a hospital that never returns to those sums gets no remedy: %s", printed)
+	}
+}
+
+// The large hospital misses all gradients but the first, and its patients differ from the others', so the saved model is poor.
+func TestThePrivateRowOfADemoIsTheSavedModel(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := &workspace{t: t, dir: t.TempDir()}
+	random := rand.New(rand.NewPCG(1, 2))
+	for _, h := range []struct {
+		name     string
+		patients int
+		effect   float64
+	}{{"large", 3000, 2}, {"ash", 700, -2}, {"birch", 700, -2}, {"cedar", 700, -2}} {
+		var text strings.Builder
+		text.WriteString("marker,ill\n")
+		for range h.patients {
+			marker := random.NormFloat64()
+			fmt.Fprintf(&text, "%.3f,%t\n", marker, h.effect*marker+random.NormFloat64() > 0)
+		}
+		w.write(h.name+".csv", text.String())
+	}
+
+	auc := func(flags string) float64 {
+		printed := w.run(exitOK, "demo large.csv ash.csv birch.csv cedar.csv --outcome ill --scheme shamir"+flags)
+		return figuresAfter(t, printed, `all together, private +[\d,]+ +\S+ +(\S+)`)[0]
+	}
+	if whole, without := auc(""), auc(" --drop large@train2"); !(whole > 0.53 && without < 0.47) {
+		t.Errorf("the private row has an AUC of %v, and of %v without the large hospital", whole, without)
 	}
 }

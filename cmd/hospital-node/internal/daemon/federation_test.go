@@ -63,9 +63,10 @@ type federation struct {
 	ledger  *ledger // nil outside the search
 	excuses excuses
 
-	settings node.Settings                         // of every home, apart from its name
-	sandbox  *sandbox                              // nil if the hospitals run no programs
-	onStudy  func(*member, string, *rounds.Config) // may be nil; see Config.Rounds
+	settings   node.Settings                         // of every home, apart from its name
+	dictionary string                                // of the studies, unless it is the usual one
+	sandbox    *sandbox                              // nil if the hospitals run no programs
+	onStudy    func(*member, string, *rounds.Config) // may be nil; see Config.Rounds
 }
 
 // member is one hospital of a federation.
@@ -259,7 +260,7 @@ func (f *federation) run(members []*member, name, text string) {
 func (m *member) propose(name, text string) error {
 	files := map[string][]byte{proposal.StudyFile: fmt.Appendf(nil, "name = %q\n%s", name, text)}
 	if strings.Contains(text, "dictionary.toml") {
-		files["dictionary.toml"] = []byte(dictionary)
+		files["dictionary.toml"] = []byte(cmp.Or(m.dictionary, dictionary))
 	}
 	_, err := m.submit(service.Wanted{Files: files})
 	return err

@@ -25,8 +25,6 @@ func (f *federation) enlargeTables() {
 }
 
 func TestAPrivateTrainingIsPreparedAlthoughTwoHospitalsNeverMeet(t *testing.T) {
-	long.SkipIfShort(t)
-
 	simulate(t, 4, func(t *testing.T, f *federation) {
 		prepared := 0
 		f.onStudy = func(m *member, _ string, cfg *rounds.Config) {

@@ -1,0 +1,194 @@
+package daemon
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/model/analysis"
+	"consilium/model/privacy"
+	"consilium/node/rounds"
+	"consilium/node/tables"
+	"consilium/protocol"
+)
+
+// This file audits ε from outside, as the first member could if it knew every patient but one, the canary. It computes each opened sum
+// with and without the canary, and measures the noise that is left once it has subtracted its own. A mechanism is ρ-zCDP if the canary's
+// shift of all sums, in units of that noise, is at most √(2ρ).
+
+const (
+	auditedInputs   = 5
+	auditedPatients = 150 // at each hospital
+	canaryAt        = 1   // the index of its hospital, whose last row it is
+)
+
+// epsilonAudit has the totals of some trainings.
+type epsilonAudit struct {
+	trainings int
+	shift     float64 // squared, over the number of hospitals whose noise hides it
+	noise     float64 // squared
+	draws     float64 // of single hospitals in that noise
+}
+
+// ratio returns the shift of one training, as a multiple of what ε = 3 allows.
+func (a epsilonAudit) ratio() float64 {
+	return math.Sqrt(a.shift / float64(a.trainings) / (a.noise / a.draws) / (2 * privacy.Rho(3, 1e-5)))
+}
+
+// auditedRound is what a member sees of one sum.
+type auditedRound struct {
+	*rounds.RoundReport
+	state []byte // before it
+}
+
+func TestNoOutlandishPatientShiftsTheOpenedSumsByMoreThanEpsilonAllows(t *testing.T) {
+	trainings := 2
+	if long.Run() {
+		trainings = 20
+	}
+
+	var a epsilonAudit
+	for i := range trainings {
+		simulate(t, 4, func(t *testing.T, f *federation) { a.train(f, uint64(i)) })
+	}
+
+	// The lower bound shows that the canary comes near the sensitivity, so that the audit would notice too little noise.
+	t.Logf("the shift is %.3f of the allowed one, over %d trainings", a.ratio(), a.trainings)
+	if !(a.ratio() > 0.85 && a.ratio() <= 1.1) {
+		t.Errorf("the canary shifts the sums by %.2f of what epsilon allows, want 0.85 to 1.1", a.ratio())
+	}
+}
+
+// train adds a training to the audit. If the seed is odd, the last hospital leaves it among the gradients.
+func (a *epsilonAudit) train(f *federation, seed uint64) {
+	call := "nnet(ill ~ ., adaptive = TRUE, revision = 4" + []string{")", ", hidden = 8)"}[seed/2%2]
+	f.addAuditedTables(seed)
+
+	var mu sync.Mutex
+	configs := map[*member]rounds.Config{}
+	states := map[uint64][]byte{}
+	var reports []*rounds.RoundReport
+	leaves := make(chan struct{})
+	f.onStudy = func(m *member, _ string, cfg *rounds.Config) {
+		mu.Lock()
+		defer mu.Unlock()
+		configs[m] = *cfg
+
+		switch {
+		case m == f.members[0]:
+			reached := cfg.Reached
+			cfg.Reached = func(r rounds.Reached) {
+				states[r.Round] = r.State
+				reached(r)
+			}
+			observe(cfg, func(r *rounds.RoundReport) { reports = append(reports, r) })
+		case m == f.members[3] && seed%2 == 1:
+			cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
+				if round == 13+seed%10 {
+					close(leaves)
+					<-ctx.Done()
+				}
+				return ctx.Err()
+			}
+		}
+	}
+
+	f.agree(f.members, "audited", fmt.Sprintf("dictionary = 'dictionary.toml'\n[analysis]\nQ = %q\n[privacy]\nepsilon = 3\n", call))
+	if seed%2 == 1 {
+		<-leaves
+		f.members[3].stop()
+	}
+	f.each(f.members[:3], (*member).hasResult, "audited")
+	f.members[0].stop()
+
+	if len(reports) < 32 || len(reports[len(reports)-1].Included) != 4-int(seed%2) {
+		f.t.Fatalf("training %d has %d sums, or the wrong hospitals in its last", seed, len(reports))
+	}
+	a.trainings++
+	for _, r := range reports {
+		a.add(f, configs, auditedRound{r, states[r.Round]})
+	}
+}
+
+// addAuditedTables gives the hospitals patients whose outcome follows two inputs. The canary lies beyond every cutoff, and has the
+// outcome that the model least expects.
+func (f *federation) addAuditedTables(seed uint64) {
+	f.dictionary = "[variable]\nill = { label = 'ill', levels = ['false', 'true'] }\n"
+	head := ""
+	for j := range auditedInputs {
+		f.dictionary += fmt.Sprintf("x%d = { label = 'input %[1]d', range = [-4294967296, 4294967296] }\n", j)
+		head += fmt.Sprintf("x%d,", j)
+	}
+
+	random := rand.New(rand.NewPCG(seed, 0))
+	for i, m := range f.members {
+		text := head + "ill\n"
+		for range auditedPatients {
+			score := 1.8 * random.NormFloat64()
+			for j := range auditedInputs {
+				x := random.NormFloat64()
+				text += fmt.Sprintf("%.2f,", 50+10*x)
+				if j < 2 {
+					score += x
+				}
+			}
+			text += fmt.Sprintln(score > 0)
+		}
+		if i == canaryAt {
+			text += strings.Repeat("1234567,", auditedInputs) + "false\n"
+		}
+
+		file := filepath.Join(f.t.TempDir(), "table.csv")
+		require.NoError(f.t, os.WriteFile(file, []byte(text), 0o600))
+		_, err := tables.Add(f.t.Context(), m.dir, file)
+		require.NoError(f.t, err)
+	}
+}
+
+// add measures one opened sum.
+func (a *epsilonAudit) add(f *federation, configs map[*member]rounds.Config, r auditedRound) {
+	var known analysis.Known
+	require.NoError(f.t, known.UnmarshalBinary(r.state))
+	workOf := func(i int) rounds.PrivateNetwork { return configs[f.members[i]].Work.(rounds.PrivateNetwork) }
+	exactly := func(w rounds.PrivateNetwork, surplus int) []int64 {
+		return w.Network.AddWithSurplus(known, w.Rows, [32]byte{}, surplus)
+	}
+
+	// The first word of a sum has no patients in it, and shows for how many hospitals they have sized the noise.
+	surplus := 0
+	distance := func(surplus int) float64 {
+		return math.Abs(float64(r.Sum[0] - int64(len(r.Included))*exactly(workOf(0), surplus)[0]))
+	}
+	if distance(1) < distance(0) {
+		surplus = 1
+	}
+
+	own, _ := tables.Latest(f.members[0].dir)
+	purpose := rounds.SamplePurpose(configs[f.members[0]].Study.Hash(), r.Round, own.Hash)
+	subtracted, err := rounds.SampledUpdate(workOf(0), f.network.Identities[0], purpose, r.state, surplus)
+	require.NoError(f.t, err)
+	for _, party := range protocol.NewSet(r.Included...).Minus(protocol.NewSet(1)).Parties() {
+		for j, word := range exactly(workOf(int(party)-1), surplus) {
+			subtracted[j] += word
+		}
+	}
+
+	without := workOf(canaryAt)
+	without.Rows = without.Rows.Select(func(row int) bool { return row < auditedPatients })
+	among, others := exactly(workOf(canaryAt), surplus), exactly(without, surplus)
+	hiding := float64(len(r.Included) - 1)
+	for j := range r.Sum {
+		shift, noise := float64(among[j]-others[j]), float64(r.Sum[j]-subtracted[j])
+		a.shift += shift * shift / hiding
+		a.noise += noise * noise
+		a.draws += hiding
+	}
+}
