@@ -2,6 +2,7 @@ package daemon
 
 import (
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -172,7 +173,9 @@ func (a *epsilonAudit) add(f *federation, configs map[*member]rounds.Config, r a
 	}
 
 	own, _ := tables.Latest(f.members[0].dir)
-	purpose := rounds.SamplePurpose(configs[f.members[0]].Study.Hash(), r.Round, own.Hash)
+	file, err := os.ReadFile(own.Rows())
+	require.NoError(f.t, err)
+	purpose := rounds.SamplePurpose(configs[f.members[0]].Study.Hash(), r.Round, fmt.Sprintf("%x", sha256.Sum256(file)))
 	subtracted, err := rounds.SampledUpdate(workOf(0), f.network.Identities[0], purpose, r.state, surplus)
 	require.NoError(f.t, err)
 	for _, party := range protocol.NewSet(r.Included...).Minus(protocol.NewSet(1)).Parties() {
