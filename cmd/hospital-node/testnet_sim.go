@@ -25,7 +25,7 @@ const (
 		"  hospital-node sim patients.csv --outcome died --model mlp --split died:0.3 --away 0,0.3 --out paper\n" +
 		"  hospital-node sim --away 0.2 --hospitals 8 --scheme shamir,paillier --tolerate-dropouts 1,3 --runs 5"
 
-	simCommonFlags = "away outage runs hospitals scheme tolerate-dropouts outcome model program ask rounds privacy exact out"
+	simCommonFlags = "away outage runs hospitals scheme tolerate-dropouts outcome model program ask exact out"
 )
 
 func newSim(a *cli.App) *cobra.Command {
