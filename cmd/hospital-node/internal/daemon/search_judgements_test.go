@@ -41,7 +41,7 @@ func (s *schedule) checkMeanwhile() {
 			continue
 		}
 		for _, h := range s.remaining {
-			if slices.Contains(l.Paused.Failing, h.name) && !s.excuses.grant(cannotCompute, h.hasExcuse) {
+			if slices.Contains(l.Paused.Failing, h.name) && !h.awaitsConsent(f) && !s.excuses.grant(cannotCompute, h.hasExcuse) {
 				s.t.Errorf("%s cannot compute %s, although it has lost nothing: %s", h.name, f, l.Now)
 			}
 		}
@@ -50,6 +50,12 @@ func (s *schedule) checkMeanwhile() {
 	if s.t.Failed() {
 		s.t.FailNow()
 	}
+}
+
+// awaitsConsent reports whether the hospital holds a study back, because a study of nearly the same patients has run since its approval.
+func (h *hospital) awaitsConsent(f *facts) bool {
+	l, err := h.client.Look(h.t.Context(), f.id)
+	return err == nil && askedConsents(l.Now) != nil
 }
 
 // checkFinalModels fails the test if a model has changed since its results said that it was the last.
@@ -125,7 +131,7 @@ func (s *schedule) closeStudies() (open error) {
 			open = errors.Join(open, fmt.Errorf("%s is %s at %s: %s", l.Name, l.State, h.name, l.Now))
 			f := s.ledger.find(l.Hash)
 			isHopeless := s.hasLasted(answerer{h.name, f.id}, s.mayWaitForGood(l.Paused, l.Decisions))
-			if l.Mine == "" {
+			if l.Mine == "" || askedConsents(l.Now) != nil {
 				s.decide(h, f)
 			} else if l.Mine == "yes" && (s.excuses.grant(waitsForGood, isHopeless) ||
 				s.excuses.grant(lostFile, s.awaitsLostFile(f, l)) || s.excuses.grant(forgottenSum, s.stallsOnForgottenSum(f, l))) {
