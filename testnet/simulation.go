@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"fmt"
-	"os"
 	"strings"
 
 	"consilium/internal/base/strict"
@@ -12,7 +11,7 @@ import (
 
 // ReadSchedule reads a manifest with [simulation]. It returns nil for a manifest without it, which is for Run.
 func ReadSchedule(file string) (*protocoltest.Schedule, error) {
-	data, err := os.ReadFile(file)
+	data, err := strict.ReadFile(file)
 	if err != nil {
 		return nil, &input.Error{Cause: err}
 	}

@@ -106,7 +106,7 @@ func readAll(r io.Reader, size int) ([]byte, error) {
 	for {
 		if len(data) == cap(data) {
 			// Few steps, since the outgrown buffers stay in memory for a while. The part that is never filled takes none.
-			data = append(make([]byte, 0, min(4*len(data), MostBytes+1)), data...)
+			data = append(make([]byte, 0, min(4*len(data)+1, MostBytes+1)), data...)
 		}
 		n, err := r.Read(data[len(data):min(cap(data), len(data)+1<<20)])
 		data = data[:len(data)+n]

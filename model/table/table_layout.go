@@ -145,7 +145,7 @@ func (s *sheet) decimalMark(m *Mapping) (string, error) {
 
 	all := &cellFormats{}
 	_, err := s.eachPatientRow(func(_ int, cells [][]byte) {
-		if all.comma+all.point >= formatSampleSize {
+		if all.isSettled() {
 			return
 		}
 		for _, cell := range cells {

@@ -3,7 +3,6 @@ package service
 import (
 	"context"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"consilium/internal/base/strict"
@@ -23,7 +22,7 @@ func (s *Service) Files(ctx context.Context, name string) (files map[string][]by
 
 // ReadStudy reads and validates a study file and the files that it names, for Wanted.Files. An error names the file and the line.
 func ReadStudy(file string) (map[string][]byte, error) {
-	text, err := os.ReadFile(file)
+	text, err := strict.ReadAtMost(file, study.MaxFile)
 	if err != nil {
 		return nil, err
 	}

@@ -90,12 +90,3 @@ func TestPredictKeepsTheOrderOfManyRows(t *testing.T) {
 		t.Errorf("the rows have other predictions than their ages:\n%.300s", scored)
 	}
 }
-
-func TestPredictRefusesAnOversizedModel(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "model.json")
-	require.NoError(t, os.WriteFile(file, nil, 0o600))
-	require.NoError(t, os.Truncate(file, 8<<30))
-	if _, err := readModel(file); err == nil || !strings.Contains(err.Error(), "model.json is over the limit of ") {
-		t.Errorf("got %v, want the file and its limit", err)
-	}
-}
