@@ -20,7 +20,7 @@ func TestOnlyARejectionIsShownAsOne(t *testing.T) {
 		{Kind: record.Answered, Answer: "no", Hospital: "dresden"},
 	}
 
-	got := fmt.Sprint(study.milestones("bern"))
+	got := fmt.Sprint(study.milestones(""))
 	for _, hospital := range []string{"aachen", "bern", "chur", "dresden"} {
 		got += fmt.Sprint(describeOwnDecisions(record.Register(study.Events, hospital, "")))
 	}
@@ -34,7 +34,7 @@ func TestOnlyARejectionIsShownAsOne(t *testing.T) {
 
 func TestTheRegisterDeniesNoRecipientAfterARestore(t *testing.T) {
 	for _, e := range []record.RegisterEntry{{MayLackSteps: true}, {MayLackSteps: true, Recipients: []string{"bern", "chur"}, Smallest: 2}} {
-		got := fmt.Sprint(describeRecipients(e, "Bern"), describeOwnDecisions(e))
+		got := fmt.Sprint(describeRecipients(e, extent{}, "Bern"), describeOwnDecisions(e))
 		if strings.Contains(got, "Nobody.") || strings.Contains(got, "None yet") || !strings.Contains(got, "restored from a backup") {
 			t.Errorf("after a restore: %s", got)
 		}

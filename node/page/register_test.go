@@ -19,7 +19,7 @@ func TestAHospitalThatMissedARoundIsARecipient(t *testing.T) {
 	}
 
 	const want = "Aachen, Bern, Chur and Dresden received totals over the patients of 3 or more hospitals."
-	if got := describeRecipients(record.Register(events, "bern", ""), "Bern").Lines[0]; got != want {
+	if got := describeRecipients(record.Register(events, "bern", ""), extent{}, "Bern").Lines[0]; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -58,7 +58,11 @@ type studiesView struct {
 
 // studies renders the Studies tab: those that were proposed, and then those that only the record knows.
 func (p *Server) studies(w http.ResponseWriter, r *http.Request, who visitor) error {
-	listed, others, err := p.lines(r.Context(), catalogue.New(p.hospital.Home))
+	all, err := p.service.List(r.Context())
+	if err != nil {
+		return err
+	}
+	listed, others, err := allLines(all, catalogue.New(p.hospital.Home))
 	if err != nil {
 		return err
 	}

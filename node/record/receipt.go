@@ -25,6 +25,7 @@ type studyEvents struct {
 	ended    Event
 	sums     traffic // rounds that revealed a sum
 	rest     traffic // rounds that revealed none
+	steps    Steps   // of both kinds
 	rho      float64 // the study's cost in zero-concentrated differential privacy; 0 without noise
 	epsilon  float64 // the same as ε; releases up to 0.5.0 recorded it only for trainings on sampled batches
 	records  bool    // secret shares of patients' records have left the hospital
@@ -71,6 +72,7 @@ func groupByStudy(events []Event, hospital, name string) (all []*studyEvents) {
 				hospital: hospital,
 				hash:     e.Hash,
 				first:    i + 1,
+				steps:    Steps{},
 			})
 		}
 
@@ -111,6 +113,9 @@ func (c *studyEvents) add(e Event) {
 	isRestart := e.Kind == Began && c.sums.rounds+c.rest.rounds == 0
 	if isRestart || e.Kind == Round && c.began.Time.IsZero() {
 		c.began = e
+	}
+	if e.Kind == Round {
+		c.steps.add(e)
 	}
 	c.rho += e.Rho
 	if e.Sampled != nil {
@@ -294,9 +299,11 @@ func (c *studyEvents) describeSent() string {
 			over = "at least " + over
 		}
 
-		// The record lacks the rounds that this hospital has missed, whose totals may cover fewer.
 		texts = append(texts, fmt.Sprintf("%s. In these steps the hospitals saw only totals over "+
 			"%s%s.", sent(s), over, prefixed(": ", strings.Join(s.what, "; "))))
+		if skipped := c.steps.Skipped(); skipped != "" {
+			texts = append(texts, fmt.Sprintf("%s missed %s, in which totals may have covered fewer hospitals.", hospital, skipped))
+		}
 		if len(c.reveals) > 0 {
 			texts = append(texts, Event{Reveals: c.reveals}.reveals("But by comparing totals, all hospitals may work out %s."))
 		}

@@ -19,7 +19,8 @@ type RegisterEntry struct {
 	HasOpenStep   bool // numbers have left in a step whose total the record does not name
 
 	Recipients []string // the hospitals of all recorded totals
-	Smallest   int      // hospitals in the smallest of these totals, or 0
+	Smallest   int      // hospitals in the smallest of these totals, or 0; a round that the hospital has missed may have fewer
+	Steps      Steps
 
 	Decisions []Decision // of this hospital
 }
@@ -45,6 +46,7 @@ const (
 func Register(events []Event, hospital, hash string) RegisterEntry {
 	lines := linesOf(events, func(e Event) bool { return e.Hash == hash })
 	entry := RegisterEntry{
+		Steps:         Steps{},
 		MayLackSteps:  !findGap(lines, hospital).IsZero(),
 		IsInterrupted: !findInterruption(lines, hospital).IsZero(),
 	}
@@ -78,6 +80,7 @@ func Register(events []Event, hospital, hash string) RegisterEntry {
 }
 
 func (entry *RegisterEntry) addRound(e Event, open map[uint64]bool) {
+	entry.Steps.add(e)
 	open[*cmp.Or(e.Round, new(uint64))] = len(e.Included) == 0
 	entry.Recipients = words.Add(entry.Recipients, slices.Concat(e.Included, e.Helpers)...)
 	if len(e.Included) > 0 && (entry.Smallest == 0 || len(e.Included) < entry.Smallest) {

@@ -32,7 +32,7 @@ func (e Event) Sentence() string {
 		return e.round()
 	case Ended:
 		if e.Reason != "" {
-			return fmt.Sprintf("%s stopped without results%s.", e.Study, prefixed(": ", e.Reason))
+			return fmt.Sprintf("%s did not finish%s.", e.Study, prefixed(": ", e.Reason))
 		}
 		return fmt.Sprintf("%s finished.", e.Study)
 	case Adopted:

@@ -104,9 +104,15 @@ type Decision struct {
 	Stage     proposal.Stage `json:"stage"` // empty: it has not decided
 	Person    string         `json:"person"`
 	Reason    string         `json:"reason"`
-	Begun     bool           `json:"begun"`   // for a rejection: it withdrew after the start
-	Follows   bool           `json:"follows"` // for a rejection: the node made it, not a person
+	Begun     bool           `json:"begun"`           // for a rejection: it withdrew after the start
+	Follows   bool           `json:"follows"`         // for a rejection: the node made it, not a person
+	After     bool           `json:"after,omitempty"` // for a rejection that follows: a person there had approved
 	Connected bool           `json:"connected"`
+}
+
+// HasApproved reports whether a person at the hospital has approved the study, even if the hospital has left it since.
+func (d Decision) HasApproved() bool {
+	return d.Stage != "" && (d.Stage != proposal.No || d.Begun || d.After)
 }
 
 // Called returns the study's title, or else its name.
@@ -206,6 +212,7 @@ func (s *Service) listDecisions(e *catalogue.Entry, l *Listed) {
 			d.Reason = said.Reason
 			d.Begun = said.Begun
 			d.Follows = said.Follows
+			d.After = said.After
 		}
 		l.Decisions = append(l.Decisions, d)
 	}

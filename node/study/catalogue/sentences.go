@@ -8,6 +8,7 @@ func Sentences(events []record.Event) []string {
 	type approval struct{ hash, hospital string }
 	approved := map[approval]bool{}
 	proposers := map[string]string{} // by the study's hash
+	latest := map[string]uint64{}    // the round, likewise
 	sentences := make([]string, len(events))
 
 	for i, e := range events {
@@ -22,6 +23,13 @@ func Sentences(events []record.Event) []string {
 			approved[approval{e.Hash, e.Hospital}] = true
 		}
 		sentences[i] = e.Sentence()
+
+		if e.Kind == record.Round && e.Round != nil {
+			if round, found := latest[e.Hash]; found && round == *e.Round {
+				sentences[i] += " This entry replaces the one before it: the step was resumed, and counts once."
+			}
+			latest[e.Hash] = *e.Round
+		}
 	}
 	return sentences
 }
