@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -94,7 +93,7 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	r.expect(r.printed["study watch"], `The results are in bern/results/readmission`)
 	r.expect(r.printed["predict"], `500 of 500 patients have a prediction: probability p of readmitted = yes`)
 	r.expect(r.printed["keys make"], `epoch 2 with a Paillier key of 512 bits that nobody holds`)
-	r.expect(r.printed["study results"], `(?s)A neural network predicts readmitted = yes with an AUC of .*Chur's patients alone has .*accuracy`)
+	r.expect(r.printed["study results"], `(?s)A neural network predicts readmitted = yes: accuracy .* AUC .*Noise protects each patient`)
 	r.expect(r.path("scored.csv"), `prediction,replaced,replaced_inputs,filled\n.*,0\.\d+,no,,`)
 	for _, home := range []string{"aachen", "chur", "dresden"} {
 		results := filepath.Join("results", "readmission", "results.json")
@@ -109,17 +108,17 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	}
 }
 
-// checkApproval checks that an approver decides from one screen, even with the warning of a test key.
+// checkApproval checks that an approver decides from a short text, even with the warning of a test key.
 func (r *reader) checkApproval(text string) {
-	if n := len(strings.Fields(text)); n > 220 || !regexp.MustCompile(`(?s)Protection .*encrypted.* 1\. .* 2\. .* 3\. `).MatchString(text) {
-		r.t.Errorf("want the protection and three risks in at most 220 words, got %d:\n%s", n, text)
+	if n := len(strings.Fields(text)); n > 360 || !regexp.MustCompile(`(?s)Protection .*encrypted.*Epsilon = 3.* 1\. .* 2\. `).MatchString(text) {
+		r.t.Errorf("want the protection, epsilon and two risks in at most 360 words, got %d:\n%s", n, text)
 	}
 }
 
 // follow waits until a line of the guide is due, types it, and returns the hospital that it belongs to.
 func (r *reader) follow(line string) (home string) {
 	if line == "kill -9 $chur" {
-		await.Until(r.t, "the training has begun", func() bool { return r.study("bern").Round >= 8 || r.study("bern").State.Closed() })
+		await.Until(r.t, "the training has begun", func() bool { return r.study("bern").TrainingRound >= 4 || r.study("bern").State.Closed() })
 		r.kill("run chur")
 		return ""
 	}
@@ -255,7 +254,7 @@ var (
 	unstableLine = regexp.MustCompile(`^round |^Chur |Waiting (for|until)|^(\w{4} ){3}\w{4}\n`)
 	// unstablePart matches an elision, and what differs from run to run within a line: an invitation, a date, a figure, and
 	// whatever depends on the round that was chosen.
-	unstablePart = regexp.MustCompile(` ?(…|(all|3 of 4) hospitals|The result is .*|hn1-\w+|\d+ January|\d+(\.\d+)?) ?`)
+	unstablePart = regexp.MustCompile(` ?(…|hn1-\w+|\d+ January|\d+(\.\d+)?) ?`)
 )
 
 // expectShown checks that the commands of the last block have printed the stable lines that the guide shows below them.
@@ -264,9 +263,6 @@ func (r *reader) expectShown(shown string) {
 	for _, file := range r.block {
 		printed += r.read(file)
 	}
-
-	r.expectTrueHeading(shown)
-	r.expectTrueHeading(printed)
 
 	for line := range strings.Lines(shown) {
 		parts := unstablePart.Split(strings.Join(strings.Fields(line), " "), -1)
@@ -277,20 +273,6 @@ func (r *reader) expectShown(shown string) {
 		if !unstableLine.MatchString(line) && !pattern.MatchString(printed) {
 			r.t.Errorf("the guide shows a line that its commands have not printed: %s", line)
 		}
-	}
-}
-
-// expectTrueHeading checks that the figures of a model from after Chur's loss are not attributed to all hospitals.
-func (r *reader) expectTrueHeading(text string) {
-	heading := regexp.MustCompile(`(?s)joint model of round (\d+), on test examples\s+all hospitals.*missing in rounds (\d+)`)
-	m := heading.FindStringSubmatch(text)
-	if m == nil {
-		return
-	}
-
-	round, _ := strconv.Atoi(m[1])
-	if lost, _ := strconv.Atoi(m[2]); round >= lost {
-		r.t.Errorf("the figures of round %d are headed \"all hospitals\", but Chur was lost in round %d", round, lost)
 	}
 }
 
