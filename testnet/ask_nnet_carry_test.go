@@ -38,7 +38,7 @@ net = "nnet(sex ~ age, hidden = 1, rounds = 6, test = 0)"
 	}
 }
 
-func TestTheExperimentOfTheREADME(t *testing.T) {
+func TestTheExactSweepOfTheManual(t *testing.T) {
 	long.SkipUnlessLong(t)
 
 	dir := t.TempDir()

@@ -224,7 +224,7 @@ func summed(e Event) string {
 // sumText describes the result of a round, in a line.
 func sumText(included []string, unopened string) string {
 	if unopened != "" {
-		return "CAME TO NOTHING, taken again"
+		return "no sum; the round is repeated"
 	}
 	return "sum of " + words.Listed(included, nil)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"math"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -50,26 +51,15 @@ func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
 
 	section := readmeSection(t, "# consilium")
 	w := newWorkspace(t, "dropouts")
+	printed := w.run(exitOK, strings.Replace(commandsIn(section)[0], "examples/dropouts/", "", 1))
+
+	// Only the last row has noise.
 	shown := strings.TrimSpace(strings.Split(section, "```")[3])
-	w.expect(w.run(exitOK, commandsIn(section)[0]), shown, "Round 2: east dropped out", "Rounds 3 to 5: east was away", "all totals are exact")
-}
-
-// The README quotes two AUCs from the table in docs/outcome.md. TestManual runs that demo under a faster scheme with equal sums.
-func TestTheReadmesComparisonIsThatOfItsDemo(t *testing.T) {
-	t.Parallel()
-
-	section := readmeSection(t, "## From a table to a federation")
-	line := readmeCommand.FindStringSubmatch(section)[1]
-	table := strings.Split(sectionOf(t, "docs/outcome.md", "## The result of a demo"), "```console")[1]
-
-	w := newWorkspace(t, "dropouts")
-	w.expect(table, strings.Replace(line, "paillier", "shamir", 1))
-
-	quoted := regexp.MustCompile(`AUC of (0\.\d+).* at most (0\.\d+)`).FindStringSubmatch(section)
-	if quoted == nil {
-		t.Fatal("the README does not compare the joint AUC with the best one of a single hospital")
+	w.expect(printed, shown[:strings.LastIndex(shown, "\n")], "killed in phase describe of training round 5", "back before training round 9")
+	const private = `all together, private +2,000 +\S+ +(\S+)`
+	if got, want := figuresAfter(t, printed, private)[0], figuresAfter(t, shown, private)[0]; !(got >= 0.92 && math.Abs(got-want) < 0.02) {
+		t.Errorf("the private network has an AUC of %v, and the README shows %v", got, want)
 	}
-	w.expect(table, quoted[1:]...)
 }
 
 // The commands run as they stand, except for the two addresses and a short key. Each line of Chur is typed at the others, too.
@@ -88,7 +78,7 @@ func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 	}
 
 	var name string
-	sections := readmeSection(t, "## From a table to a federation") + readmeSection(t, "## Differential privacy")
+	sections := readmeSection(t, "## From a table to a federation") + readmeSection(t, "## Private or exact")
 	for _, line := range commandsIn(sections) {
 		switch regexp.MustCompile(`^(study )?\w+`).FindString(line) {
 		case "testnet":

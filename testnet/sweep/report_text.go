@@ -329,12 +329,13 @@ func (r *Report) notes() (notes []string) {
 	return append(notes, leftOut)
 }
 
-// stragglerNotes names the hospitals that some run has left out of most sums although they were online most of the time.
+// stragglerNotes names the hospitals that some run has left out of most sums although they were online for nearly as long as it
+// ran without a pause.
 func (r *Report) stragglerNotes() (notes []string) {
 	var names []string
 	for _, run := range r.runs {
 		for i, h := range run.Hospitals {
-			if h.NoUpdate == "" && run.share(h.Absences) < 0.1 && run.shareOfSums(protocol.Party(i+1)) < 0.5 {
+			if h.NoUpdate == "" && run.share(h.Absences) < 0.1*(1-run.Paused()) && run.shareOfSums(protocol.Party(i+1)) < 0.5 {
 				names = words.Add(names, h.Name)
 			}
 		}
