@@ -18,7 +18,7 @@ type Report struct {
 	Rows    int // rows in the table
 	Dropped int // rows left out because a feature has no value
 
-	Warning string // of values that may be codes for an unknown outcome
+	Doubt error // about values that may be codes for an unknown outcome, or nil
 }
 
 // Dictionary describes the task's columns, as for a study with questions. The last variable is the label, which is computed if
@@ -89,20 +89,27 @@ func (t *Task) readRows(text []byte, m *table.Mapping) (data *Dataset, r Report,
 		return nil, r, nil, fmt.Errorf("%s: task: %w", m.Source(), err)
 	}
 	d := t.Dictionary()
-	rows, report, err := table.Read(text, t.Mapping(m), d)
-	if err == nil {
-		err = report.Err()
-	}
+	m = t.Mapping(m)
+	m.Options.AsksDoubts = true
+	rows, report, err := table.Read(text, m, d)
 	if err != nil {
 		return nil, r, nil, err
 	}
 
-	data, r, used, err = t.encode(rows, m.Source())
+	// A plain file cannot confirm a feature's values, so only the doubts about the label's column are passed on.
+	ofLabel := table.Report{Source: report.Source}
 	for _, f := range report.Findings {
-		if f.Implausible {
-			r.Warning = strings.TrimSpace(fmt.Sprintf("%s In %s, %s %s; %s.", r.Warning, m.Source(), f.Variable, f.Message, f.Hint))
+		if f.IsDoubt && f.Variable != "" && d.Find(f.Variable) == nil {
+			ofLabel.Findings = append(ofLabel.Findings, f)
 		}
 	}
+	report.Findings = slices.DeleteFunc(report.Findings, func(f table.Finding) bool { return f.IsDoubt })
+	if err := report.Err(); err != nil {
+		return nil, r, nil, err
+	}
+
+	data, r, used, err = t.encode(rows, m.Source())
+	r.Doubt = ofLabel.Err()
 	return data, r, used, err
 }
 

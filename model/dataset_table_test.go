@@ -37,15 +37,15 @@ func TestReadTable(t *testing.T) {
 	}
 }
 
-func TestCodesInALabelAreNoted(t *testing.T) {
+func TestCodesInALabelAreDoubted(t *testing.T) {
 	for _, c := range []struct {
 		rule   string
 		labels string
 		want   string
 	}{
-		{"ill > 0", "0 1 -9 -9 -9 -9 -9", "ill is -9 in 5 rows"},
-		{"ill > 0", "0 1 -999", "ill is one of -9, -99 and -999 in 1 row"},
-		{"ill == yes", "no yes -99 -99 -99 -99 -99", "ill is -99 in 5 rows"},
+		{"ill > 0", "0 1 -9 -9 -9 -9 -9", "ill: is -9 in 5 rows"},
+		{"ill > 0", "0 1 -999", "ill: is one of -9, -99 and -999 in 1 row"},
+		{"ill == yes", "no yes -99 -99 -99 -99 -99", "ill: is -99 in 5 rows"},
 		{"ill < -3", "2 -7 -9 -99", "in 1 row"},
 		{"ill < -3", "2 -7 -9", ""},
 		{"ill == -9", "0 -9", ""},
@@ -57,8 +57,8 @@ func TestCodesInALabelAreNoted(t *testing.T) {
 
 		_, report, err := task.ReadTable(strings.NewReader(text), "t.csv")
 		require.NoError(t, err)
-		if !strings.Contains(report.Warning, c.want) || strings.Count(report.Warning, "t.csv") != min(len(c.want), 1) {
-			t.Errorf("%s of %s: got %q, want %q", c.rule, c.labels, report.Warning, c.want)
+		if (report.Doubt != nil) != (c.want != "") || report.Doubt != nil && !strings.Contains(report.Doubt.Error(), c.want) {
+			t.Errorf("%s of %s: got %v, want %q", c.rule, c.labels, report.Doubt, c.want)
 		}
 	}
 }

@@ -49,8 +49,20 @@ func (r *manifestReader) makeStudy(s *scenario) error {
 	return r.inStudy(s.makeStudy(max(r.Hospitals, len(r.Members)), settings, readTask))
 }
 
-// load reads all hospitals' rows.
-func (r *manifestReader) load(s *scenario) (err error) {
+// load reads all hospitals' rows. Unless the run was saved, it refuses a label that may be a code for an unknown outcome.
+func (r *manifestReader) load(s *scenario) error {
+	if err := r.loadRows(s); err != nil || r.savedBy(r.file) != "" {
+		return err
+	}
+	for _, h := range s.hospitals {
+		if h.Report.Doubt != nil {
+			return r.file.At(h.Report.Doubt, "data")
+		}
+	}
+	return nil
+}
+
+func (r *manifestReader) loadRows(s *scenario) (err error) {
 	task := s.study.ModelTask()
 	if r.Members == nil {
 		return r.loadTaskFiles(s)

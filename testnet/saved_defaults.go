@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 
+	"consilium/model/table"
+	"consilium/node"
 	"consilium/node/study"
 	"consilium/node/study/defaults"
 	"consilium/protocol"
@@ -29,6 +31,18 @@ func (m *Manifest) savedBy(file input.File) string {
 		return cmp.Or(match[1], firstReleaseWithSweeps)
 	}
 	return ""
+}
+
+// rulesOf returns the rules by which the sweeps of a release have read their tables, as far as a saved run still tells them apart. It
+// returns zero for "", which is no saved run.
+func rulesOf(release string) table.Rules {
+	switch {
+	case release == "":
+		return 0
+	case node.CompareVersions(release, "0.18.0") < 0:
+		return table.AllDigits
+	}
+	return table.CurrentRules
 }
 
 // hadOwnDefaults reports whether the sweeps of a release had other defaults than its proposals.

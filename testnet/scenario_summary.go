@@ -3,7 +3,6 @@ package testnet
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
 	"consilium/internal/base/words"
@@ -28,16 +27,6 @@ func (s *scenario) headline(subject string) string {
 	return fmt.Sprintf("%s; %d hospitals, %s: %s.", subject, s.t.Parties, nodes, strings.Join(s.names(), ", "))
 }
 
-// tableWarnings returns the warnings about a task's tables. Hospitals that were dealt one file have the same.
-func (s *scenario) tableWarnings() (lines []string) {
-	for _, h := range s.hospitals {
-		if h.Report.Warning != "" {
-			lines = append(lines, "Warning: "+h.Report.Warning)
-		}
-	}
-	return slices.Compact(lines)
-}
-
 // describeRounds returns the summary of a study by secure aggregation. dropouts is a sentence about the dropouts that it tolerates.
 func (s *scenario) describeRounds(subject, dropouts string) string {
 	hidden, costs := describeEncryption(s)
@@ -46,7 +35,6 @@ func (s *scenario) describeRounds(subject, dropouts string) string {
 		fmt.Sprintf("Scheme %s: %s. %s", s.study.Scheme, cmp.Or(hidden, schemeSummaries[s.study.Scheme]), dropouts),
 	}
 	lines = append(lines, costs...)
-	lines = append(lines, s.tableWarnings()...)
 	if warning := s.toleranceWarning(); warning != "" {
 		lines = append(lines, warning)
 	}

@@ -93,7 +93,26 @@ func (e *episode) checkCommands() error {
 		reason, _, _ := strings.Cut(forecast, "\n")
 		return cmp.Or(e.judgeRefusal(errors.New(reason)), e.checkAdvice(demo))
 	}
-	return cmp.Or(e.checkSecrets(demo.printed), e.checkUnits(demo), e.checkModel(demo), e.checkAdvice(demo))
+	return cmp.Or(e.checkSecrets(demo.printed), e.checkUnits(demo), e.checkJoining(demo), e.checkModel(demo), e.checkAdvice(demo))
+}
+
+// checkJoining checks that no level of many patients counts as an unrelated one.
+func (e *episode) checkJoining(demo commandOutput) error {
+	for _, answer := range demo.Answers {
+		if answer.Model == nil || answer.Model.Network == nil {
+			continue
+		}
+		for name, levels := range answer.Model.Network.Joined {
+			c := e.columnOf(answer.Model.Dictionary.Find(name))
+			for _, level := range levels {
+				hasLevel := func(x float64) bool { return x == float64(slices.Index(c.Levels, level)) }
+				if patients := table.CountValues(c.Values, hasLevel); !c.IsOrdered && patients >= 10*(drawn.Hospitals+1) {
+					return fmt.Errorf("the %d patients with %s = %s count as another level", patients, name, level)
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // checkUnits checks that only a column in doubt is suspected of another unit.

@@ -10,7 +10,6 @@ import (
 
 	"consilium/internal/test/drawn"
 	"consilium/model/outcome"
-	"consilium/model/outofrange"
 	"consilium/model/table"
 	"consilium/node/job"
 	"consilium/node/study"
@@ -90,7 +89,7 @@ func (e *episode) checkRespelling(s *study.Study) error {
 var wholeAtEnd = regexp.MustCompile(` (\d+)$`)
 
 // mappingLine matches a complete line of table.toml in a hint.
-var mappingLine = regexp.MustCompile(`recode\.\S+ = \{[^…]*?\}|decimal = ","|column\.\S+ = "[^…"]+"`)
+var mappingLine = regexp.MustCompile(`recode\.\S+ = \{[^…]*?\}|decimal = "."|patient = "MRD N.\."|column\.\S+ = "[^…"]+"`)
 
 // checkNode reads a hospital's table by the text of a table.toml. It follows the advice of a refusal, which must give the true values too.
 func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
@@ -102,11 +101,8 @@ func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
 	if err != nil {
 		return err
 	}
-	if patients := rows.CountPatients(nil); report.Err() == nil && patients != rows.Rows {
-		return fmt.Errorf("%d patients count as %d", rows.Rows, patients)
-	}
-	for i, f := range report.Findings { // a careful person follows such a warning, too
-		report.Findings[i].Decide = f.Decide || outofrange.IsLoneLevel(f)
+	if patients := rows.CountPatients(nil); report.Err() == nil && (patients != rows.Rows) != (site > 0 && site == e.RepeatsAt) {
+		return fmt.Errorf("%d rows count as %d patients", rows.Rows, patients)
 	}
 	if report.Err() == nil {
 		return cmp.Or(checkColumnsAreDistinct(s, report), e.compare(rows, e.Rows(site), nil))
@@ -114,7 +110,11 @@ func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
 
 	advised := mapping
 	for _, line := range mappingLine.FindAllString(report.Err().Error(), -1) {
-		if key, _, _ := strings.Cut(line, "="); !strings.Contains(advised, key) {
+		key, _, _ := strings.Cut(line, "=")
+		if key == "decimal " { // the decision offers both
+			line = e.Styles[site].DecimalLine()
+		}
+		if !strings.Contains(advised, key) {
 			advised += line + "\n"
 		}
 	}

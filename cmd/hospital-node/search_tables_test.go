@@ -48,6 +48,8 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(1, []string{"other-encoding"})
 	s.play(621791269, []string{"script", "other-encoding"})
 	s.play(242, []string{"many-levels", "many-gaps", "privacy"})
+	s.play(1, []string{"silent-unit", "privacy"})
+	s.play(1, []string{"coded-gaps", "privacy"})
 	s.play(812093611, []string{"other-unit", "german"})
 }
 
@@ -68,6 +70,7 @@ func TestDrawnTablesGiveThePooledModel(t *testing.T) {
 	s := newTableSearch(t, (*episode).checkCommands)
 	s.play(33008, []string{"other-twins"}) // its advice names a variable that only a proposal has
 	s.play(1, []string{"carriers"})
+	s.play(1, []string{"level-at-two"})
 	s.play(1, []string{"heap", drawn.Large, "privacy"})
 	s.play(1, []string{"nine-unknown", "short-codes", "both-limits", "floats"})
 	for seed := range long.Seeds(t, 4, 15) {

@@ -63,11 +63,6 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 			hospitals[d.proposer].Source(), hospitals[0].Source()))
 	}
 
-	if suspects := v.forecast.Suspects; suspects != nil && v.forecast.Refusal == nil {
-		v.warnings = append(v.warnings, fmt.Sprintf("%s would replace %s. Check whether these tables have another unit, language or "+
-			"column there.", nodes, words.And(suspects)))
-	}
-	v.warnings = append(v.warnings, v.forecast.Doubts...)
 	v.consent = d.describeConsent(nodes, v.forecast)
 	return v
 }
@@ -78,17 +73,18 @@ func (d *design) describeConsent(nodes string, f *rehearsal.Forecast) string {
 		return ""
 	}
 
-	var inputs, flags []string
+	var inputs, flags, without []string
 	for _, merged := range f.Merged {
 		inputs = words.Add(inputs, merged.Input)
 		flags = words.Add(flags, merged.Flag)
+		without = words.Add(without, merged.Without)
 	}
-	text := fmt.Sprintf("%s would tell some levels of %s apart only by %s, which the rows of %s contradict. That can make the model wrong, "+
-		"so an approval there needs a consent.", nodes, words.And(inputs), words.And(flags), words.And(f.Contradicting))
+	text := fmt.Sprintf("%s would take %s to follow %s, which the rows of %s contradict. That can make the model wrong, "+
+		"so an approval there needs a consent.", nodes, words.And(flags), words.And(inputs), words.And(f.Contradicting))
 	if d.kind != outcomeKind {
 		return text
 	}
-	return text + " To keep the levels apart:\n" + d.lineWithout(flags)
+	return text + " To keep the levels apart:\n" + d.lineWithout(without)
 }
 
 // canForetell reports whether flags that `study propose` takes describe a network on tables.

@@ -109,8 +109,8 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 	wards := bySite("ward", func(site, row int) any { return fmt.Sprint("ward ", site, row%2) })
 	doses := bySite("dose", func(site, row int) any { return 10*site + row%7 })
 	for _, c := range []struct{ table, flags, want string }{
-		{wards, outcome, "would replace ward for 120 of the 120 patients in"},
-		{doses, outcome, "would replace dose for 120 of the 120 patients in"},
+		{wards, outcome, "If they are further levels, the dictionary has to list them"},
+		{doses, outcome, "dose: 120 of 120 values lie outside the range"},
 		{wards, outcome + " --complete", "They would accept it without ward:"},
 		{doses, outcome + " --complete", "2 other tables would be refused, too"},
 		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome + " --complete", "rows, which are outside its ranges"},
@@ -243,8 +243,9 @@ func TestATableAsItComesServesNewPatients(t *testing.T) {
 	}
 	w.expect(w.run(exitOK, sound[1]+" --json"), `"proposed":false`)
 
-	// The warning is for the proposer alone.
-	w.expect(w.run(exitOK, propose), "target leakage")
+	// With a dictionary, too, the proposer has to read the warning first. It is for the proposer alone.
+	w.expect(w.run(exitInput, propose), "target leakage", "nothing is proposed yet, because an input may be known only after")
+	w.run(exitOK, sendDraft(propose))
 	if shown := w.run(exitOK, "study show --home testnet/chur "+w.latestStudy("testnet/chur", 2)); strings.Contains(shown, "leakage") {
 		t.Errorf("a partner reads:\n%s", shown)
 	}

@@ -92,13 +92,21 @@ func TestAPersonDecidesWhatACellMeans(t *testing.T) {
 		t.Errorf("a draft has the refused column:\n%s", drafts)
 	}
 
-	w.run(exitOK, regexp.MustCompile(`study propose ask-.*`).FindString(drafted))
+	const patient = `patient = "MRD No."`
+	send := regexp.MustCompile(`study propose ask-.*`).FindString(drafted)
+	w.expect(w.run(exitFailed, send), patient)
+	for _, hospital := range []string{"aachen", "bern"} {
+		w.write(hospital+".toml", fmt.Sprintf("file = '%s.csv'\n%s", hospital, patient))
+		w.run(exitOK, fmt.Sprintf("data add %s.toml --home testnet/%[1]s", hospital))
+	}
+
+	w.run(exitOK, send)
 	name := w.latestStudy("testnet/chur", 1)
 	const limit = `recode.stay = { ">30" = 31 }`
-	w.expect(w.run(exitFailed, "study approve --exact --home testnet/chur "+name), limit, "another coding")
+	w.expect(w.run(exitFailed, "study approve --exact --home testnet/chur "+name), limit, "another coding", patient)
 	w.expect(w.run(exitOK, "data describe chur.csv --home testnet/chur --out mapped --study "+name), limit)
 
-	w.write("chur.toml", "file = 'chur.csv'\nrecode.shock = { 1 = '0', 2 = '1' }\n"+limit)
+	w.write("chur.toml", "file = 'chur.csv'\nrecode.shock = { 1 = '0', 2 = '1' }\n"+limit+"\n"+patient)
 	w.run(exitOK, "data add chur.toml --home testnet/chur")
 	w.approveAndWatch(1)
 
@@ -106,8 +114,4 @@ func TestAPersonDecidesWhatACellMeans(t *testing.T) {
 	if printed := w.run(exitOK, "predict chur.toml --home testnet/bern --study "+name); strings.Contains(printed, "seems to code") {
 		t.Errorf("the recoded file draws a warning:\n%s", printed)
 	}
-
-	w.run(exitOK, propose)
-	shown := w.run(exitOK, "study show --home testnet/chur "+w.latestStudy("testnet/chur", 2))
-	w.expect(strings.Join(strings.Fields(shown), " "), `patient = "MRD No."`, "(ε) protects each row")
 }

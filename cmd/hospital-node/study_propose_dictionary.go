@@ -28,9 +28,10 @@ type proposedDictionary struct {
 	replaced string   // the origin of that default
 
 	// A person has to read the parts that come from the hospital's table before they are sent.
-	isDrafted bool
-	leftOut   []table.LeftOut // the columns that the draft lacks
-	added     []string        // the variables that were drafted into an existing dictionary
+	isDrafted  bool
+	leftOut    []table.LeftOut // the columns that the draft lacks
+	rareLevels string          // see [table.Draft]
+	added      []string        // the variables that were drafted into an existing dictionary
 }
 
 // givenDictionary reads the file of --dictionary.
@@ -68,7 +69,13 @@ func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSp
 	if err != nil {
 		return proposedDictionary{}, cli.BadInput(err)
 	}
-	return proposedDictionary{text: []byte(draft.Dictionary), origin: "drafted from this hospital's table", isDrafted: true, leftOut: draft.LeftOut}, nil
+	return proposedDictionary{
+		text:       []byte(draft.Dictionary),
+		origin:     "drafted from this hospital's table",
+		isDrafted:  true,
+		leftOut:    draft.LeftOut,
+		rareLevels: draft.RareLevels,
+	}, nil
 }
 
 // read returns the proposer's own table under this dictionary, which is that of the folder. There is no table if own is nil or cannot be

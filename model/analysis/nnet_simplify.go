@@ -11,6 +11,7 @@ import (
 	"consilium/model/analysis/internal/nnet"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/internal/rcall"
+	"consilium/model/disclosure"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )
@@ -55,7 +56,8 @@ func (q *Question) findUnused(state engine.State) (unused []float64) {
 }
 
 // simplifyInput returns the groups that one input gives up, and whether the input remains. Small levels of the dictionary join a
-// large one, if two large ones remain. Any other small group costs the whole input.
+// large one, if two large ones remain. Any other small group costs the whole input. So does a level without a neighbour that only too few
+// hospitals have: its patients may be hundreds, and would change the risk of the level that they join.
 func (q *Question) simplifyInput(state engine.State, name string) (unused []float64, remains bool) {
 	var all, small, empty []float64
 	coding := q.network().Coding(name)
@@ -70,7 +72,7 @@ func (q *Question) simplifyInput(state engine.State, name string) (unused []floa
 		switch {
 		case q.spec.TooSmall(state, i) != "":
 			small = append(small, float64(i))
-			canJoin = canJoin && !g.IsDerived()
+			canJoin = canJoin && !g.IsDerived() && (!mayBeMany(q.spec.Size(state, i)) || g.Levels != nil && coding.Relates(g.Levels[0].Index))
 		case g.IsDerived():
 		case q.spec.Size(state, i).Hospitals() == 0:
 			empty = append(empty, float64(i))
@@ -87,6 +89,9 @@ func (q *Question) simplifyInput(state engine.State, name string) (unused []floa
 	}
 	return all, false
 }
+
+// mayBeMany reports whether a hospital has so many patients of a group that their number is unknown.
+func mayBeMany(size disclosure.Size) bool { return size[disclosure.Steps-1] > 0 }
 
 func isUnused(state engine.State, group int) bool {
 	return slices.Contains(state[keyUnused], float64(group))
@@ -156,7 +161,8 @@ func (q *Question) unsharedInputs(state engine.State) (names []string) {
 		if !isUnused(state, i) || slices.Contains(q.network().Inputs(), g.Variable().Name) {
 			continue
 		}
-		if size := q.spec.Size(state, i); size.Hospitals() < FewestHospitals && num.Sum(size) >= FewestPatients {
+		size := q.spec.Size(state, i)
+		if size.Hospitals() < FewestHospitals && num.Sum(size) >= FewestPatients || size.Shows(false) && mayBeMany(size) {
 			names = words.Add(names, g.Variable().Name)
 		}
 	}

@@ -155,6 +155,23 @@ func TestASimplifiedNetworkNamesEachChange(t *testing.T) {
 	}
 }
 
+func TestALevelOfTooFewHospitalsJoinsOnlyANeighbour(t *testing.T) {
+	tables := smokers(func(hospital, row int, p patient) {
+		if p["stage"] = float64(row % 2); hospital < 2 && row%3 == 0 {
+			p["stage"] = 2
+		}
+	})
+
+	for options, want := range map[string]string{
+		"": "do not share enough of the values that the dictionary allows, so stage is left out",
+		`, ordered = list("stage" = c("I", "II", "III"))`: "stage = III counts as II",
+	} {
+		if a := trainSmokers(t, simplifying("died ~ age + stage"+options), tables, undisturbed).answer; !strings.Contains(a.Note, want) {
+			t.Errorf("got %q, want %q", a.Refused+a.Note, want)
+		}
+	}
+}
+
 // fewForTraining holds back all but the first rows of each hospital.
 func fewForTraining(each int) []*table.Table {
 	tables := smokers(nil)

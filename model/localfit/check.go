@@ -7,7 +7,6 @@ package localfit
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"slices"
 
 	"consilium/internal/base/words"
@@ -76,21 +75,12 @@ func sortByStrength(findings []Finding) {
 	slices.SortStableFunc(findings, func(a, b Finding) int { return cmp.Compare(b.strength, a.strength) })
 }
 
-const (
-	places       = `site|cent(re|er)|hospital|hosp|clinic|facility|inst|institution|ward|region|provider|prov|cohort|strat(um|a)`
-	numberSuffix = `_?(id|no|nr|nbr|num|number|code)`
-)
-
-// numberingName matches the plain names of numbers that identify a place or a record.
-var numberingName = regexp.MustCompile(`(^|_)(id|code|zip|zipcode|postcode)$|^(` + places + `)$|` +
-	`(` + places + `|patient|subject|record|case|stay|encounter)` + numberSuffix + `$`)
-
 // isMeasurement reports whether a number describes patients. Dates and the numbers of rows or centres differ between hospitals anyway.
 func isMeasurement(v *table.Variable, t *table.Table) bool {
 	if screening.Unsuited(v, []*table.Table{t}) != "" || screening.IsCalendarYear(v) {
 		return false
 	}
-	return !numberingName.MatchString(table.PlainName(v.Name, "_")) && !isSerial(recorded(t.Columns[v.Name]))
+	return !v.IsNumbering() && !isSerial(recorded(t.Columns[v.Name]))
 }
 
 // isSerial reports whether sorted values are whole and all different, although measurements as close together would have many ties.

@@ -1,7 +1,6 @@
 package outofrange
 
 import (
-	"regexp"
 	"slices"
 	"strings"
 
@@ -33,25 +32,7 @@ func Brief(lines []string) []string {
 	return brief
 }
 
-// centreName matches a header in lower case and without punctuation.
-var centreName = regexp.MustCompile(`^(study|trial)?(site|region|country|cohort|cent(re|er)|hosp(ital)?|clinic|facility|institution|` +
-	`prov(ider)?|ward|klinik|zentrum|standort)(id|no|nr|num|number|code|name)?$`)
-
-// namesOnlyCentres reports whether a variable can mean nothing else, given whether most of its values are replaced.
-func namesOnlyCentres(v *table.Variable, isMostlyReplaced bool) bool {
-	plain := table.PlainName(v.Name, "")
-	switch plain {
-	case "site", "region", "country", "cohort": // of a tumour, or of birth
-		return false
-	case "ward", "facility", "provider": // words may be its kinds, which all hospitals share
-		return v.Levels == nil
-	case "hosp", "hospital", "clinic", "klinik": // it may count stays, or say whether there was one
-		return isMostlyReplaced && len(v.Levels) != 2
-	}
-	return centreName.MatchString(plain)
-}
-
 // IsOwnCentre reports whether a draft has left out a column because all its rows name the drafting hospital.
 func IsOwnCentre(l table.LeftOut) bool {
-	return strings.HasPrefix(l.Why, table.ConstantReason) && centreName.MatchString(table.PlainName(l.Column, ""))
+	return strings.HasPrefix(l.Why, table.ConstantReason) && table.MayNameCentre(l.Column)
 }

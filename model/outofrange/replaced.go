@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/result"
@@ -48,14 +47,6 @@ func countFates(t *table.Table, variable string, is func(table.Fate) bool) int {
 		return 0
 	}
 	return t.CountPatients(func(row int) bool { return is(fates[row]) })
-}
-
-// IsReplacedHeap reports whether a finding names a number beyond the range that may mean "not measured". [Describe] includes it.
-func IsReplacedHeap(f table.Finding) bool { return f.Implausible && f.Rows > 0 }
-
-// IsLoneLevel reports whether a finding warns of a binary input that a table may write as "yes" or nothing.
-func IsLoneLevel(f table.Finding) bool {
-	return f.Implausible && strings.HasPrefix(f.Message, table.LoneLevelMessage)
 }
 
 func label(v table.Entry) string { return words.Capital(cmp.Or(v.Label, v.Name)) }

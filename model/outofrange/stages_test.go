@@ -20,36 +20,7 @@ func readStaged(t *testing.T, rows string) *table.Table {
 	return read
 }
 
-func TestAHospitalWithTheFlagButNoStageIsWarned(t *testing.T) {
-	const ordered = `, ordered = list("stage" = c("0", "1", "2")))`
-	for _, c := range []struct {
-		rows, inputs string
-		warns        bool
-	}{
-		{",no\n,yes\n1,no\n", ". - spread", true},
-		{"B,no\nC,yes\n", ". - spread", true},
-		{",no\n2,yes\n1,no\n", ". - spread", false},
-		{",no\n,no\n,yes\n1,no\n1,yes\n", ". - spread", false},
-		{",no\n,yes\n", ".", false},
-		{",no\n,yes\n", ". - spread - stage", false},
-	} {
-		got := DescribeLostFlags(readStaged(t, strings.Repeat(c.rows, 10)), []string{"nnet(y ~ " + c.inputs + ordered})
-		if (got != nil) != c.warns || c.warns && !strings.Contains(got[0], "Stage has no usable value for most of your patients. Your table has Spread,") {
-			t.Errorf("%+v: got %q", c, got)
-		}
-	}
-}
-
-func TestAHospitalWithFurtherCodesIsWarned(t *testing.T) {
-	for further, want := range map[string]bool{"3,no\n4,no\n": true, "9,no\n,no\n": false} {
-		got := strings.Join(Describe(readStaged(t, strings.Repeat("0,no\n1,yes\n", 50)+further), nil), " ")
-		if strings.Contains(got, "lists only the codes 0, 1, 2 and 9. Your table has others for 2 patients.") != want {
-			t.Errorf("with %q: got %q, want a warning: %v", further, got, want)
-		}
-	}
-}
-
-func TestAHospitalWhoseFlagDepartsFromItsStageIsWarned(t *testing.T) {
+func TestAHospitalWhoseFlagDepartsFromItsStageHasToConsent(t *testing.T) {
 	const (
 		ordered = `, ordered = list("stage" = c("0", "1", "2")))`
 		lost    = "nnet(y ~ . - spread" + ordered
@@ -64,7 +35,7 @@ func TestAHospitalWhoseFlagDepartsFromItsStageIsWarned(t *testing.T) {
 		{merged, "2,no\n0,yes\n", "Stage: the model tells 0 and 2 apart only by Spread,"},
 	} {
 		read := readStaged(t, strings.Repeat("0,no\n0,no\n1,no\n"+c.rows, 10))
-		got := strings.Join(DescribeLostFlags(read, []string{c.call}), " ")
+		got := ""
 		for _, merged := range FindMergedStages(read, []string{c.call}) {
 			got += merged.Warning
 		}

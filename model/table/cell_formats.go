@@ -22,6 +22,9 @@ type cellFormats struct {
 	ambiguousSample []float64 // the first of them, with that mark read as the decimal mark
 	belowThousand   int       // whole numbers below 1000, as they occur beside 1.200 and 12.300
 	isThousands     bool      // in a draft: the same column of another table has only whole numbers from 1000 on
+
+	lists  codeLists
+	isList bool // its commas separate codes: see [sheet.settleLists]
 }
 
 // formatSampleSize is the number of cells that show how all are written. A later cell that is written differently does not fit.
@@ -43,6 +46,12 @@ func (l *cellFormats) add(cell []byte) {
 			}
 			at = i
 		}
+	}
+
+	if marks == 0 {
+		l.lists.alone |= codeBit(cell)
+	} else {
+		l.lists.add(cell)
 	}
 
 	switch {
@@ -192,6 +201,19 @@ func (l *cellFormats) decimalMark() byte {
 	return 0
 }
 
+// formatsOfAll returns the formats of all cells of a sheet whose rows have been read without an error.
+func (s *sheet) formatsOfAll() *cellFormats {
+	if s.allFormats == nil {
+		s.allFormats = &cellFormats{}
+		_, _ = s.eachPatientRow(func(_ int, cells [][]byte) {
+			for _, cell := range cells {
+				s.allFormats.add(cell)
+			}
+		}, nil)
+	}
+	return s.allFormats
+}
+
 // guessDecimalMark returns the decimal mark of a whole sheet, given the formats of all its cells, or 0 if nothing shows it. Where the
 // cells do not, semicolons as separators suggest a decimal comma.
 func (s *sheet) guessDecimalMark(all *cellFormats) byte {
@@ -271,6 +293,7 @@ func (l *cellFormats) addEvidence(other *cellFormats) {
 // merge adds what another hospital's column shows.
 func (l *cellFormats) merge(other *cellFormats) {
 	l.addEvidence(other)
+	l.isList = l.isList || other.isList
 	l.numbers += other.numbers
 	l.dates += other.dates
 	l.texts += other.texts

@@ -24,6 +24,7 @@
 //   - sheet*: the header, the rows that are no patients, and the column that identifies patients.
 //   - cell*: numbers, dates, recoding and missing values.
 //   - read*: from columns to variables, populations and one row for each patient.
+//   - doubt*: cells that can be read but probably mean something else, such as 999 or a number in another unit.
 //   - files*, folder*: columns that name images, and folders of images in place of a table.
 //   - report*: what `data check` prints.
 //   - draft*: what `data describe` proposes: the type, levels, range and unit of each column.

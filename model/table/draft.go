@@ -19,6 +19,9 @@ type Draft struct {
 	Table      string    `json:"table"`                // the text of a table.toml
 	Report     *Report   `json:"report"`               // of the table as the two describe it
 	LeftOut    []LeftOut `json:"left_out"`             // columns
+
+	// RareLevels names the levels that a private draft leaves out, or is "". It is for the drafter's own hospital.
+	RareLevels string `json:"-"`
 }
 
 // Describe drafts a dictionary and a table.toml for the table that a mapping names. If there is a dictionary already, it drafts
@@ -40,6 +43,7 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		d = drafting.dictionary
 		own = drafting.mappings[0]
 		draft.Report = reports[0]
+		draft.RareLevels = drafting.describeRareLevels()
 		draft.LeftOut = append(draft.LeftOut, drafting.left...)
 		source := m.Source()
 		if m.IsListing() { // the folder's name could be a patient's
@@ -164,6 +168,9 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 		if v.Step > 0 {
 			fields = append(fields, "step = "+plainNumber(v.Step))
 		}
+		if v.Magnitude > 0 && v.Levels == nil {
+			fields = append(fields, "magnitude = "+plainNumber(v.Magnitude))
+		}
 		if v.Missing != nil {
 			fields = append(fields, "missing = "+tomlValues(v.Missing))
 		}
@@ -238,6 +245,10 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 		if pairs != nil {
 			fmt.Fprintf(&b, "recode.%s = { %s }\n", tomlKey(name), strings.Join(pairs, ", "))
 		}
+	}
+	for _, name := range sortedKeys(m.Confirm) {
+		entries, _ := plainTexts(m.Confirm[name])
+		fmt.Fprintf(&b, "confirm.%s = %s\n", tomlKey(name), tomlValues(entries))
 	}
 	return b.String()
 }

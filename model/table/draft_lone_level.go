@@ -11,7 +11,7 @@ import (
 var oppositeLevels = map[string]string{"1": "0", "0": "1", "true": "false", "y": "n", "ja": "nein", "dead": "alive", "alive": "dead"}
 
 // draftLoneLevel makes a category of a column of "yes" or nothing, if table.toml says what nothing means. Otherwise it returns why the
-// column is left out: for an outcome the question of [loader.checkLoneLevels], and else the given reason.
+// column is left out: for an outcome the question of [loader.doubtLoneLevels], and else the given reason.
 func (d *drafter) draftLoneLevel(v *Variable, p *profile, why string) string {
 	isOutcome := d.options.Training != nil && slices.ContainsFunc(d.options.Training.Decisive, func(name string) bool {
 		return strings.EqualFold(name, v.Name) || VariableName(name) == VariableName(p.name)

@@ -19,7 +19,7 @@ func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 		}
 		dose := pick(fmt.Sprint(10+row%50), "999", 12)
 		export += fmt.Sprintf("%s,%s,%s,%s\n", pick(dose, "73456", 1), pick([]string{"east", "west"}[row%2], "zebrafinch", 19),
-			pick("no", "yes", 19), pick([]string{"home", "care"}[row%2], "died", 5))
+			pick("no", "peritoneal", 19), pick([]string{"home", "care"}[row%2], "died", 5))
 	}
 	file := filepath.Join(t.TempDir(), "export.csv")
 	require.NoError(t, os.WriteFile(file, []byte(export), 0o600))
@@ -28,15 +28,19 @@ func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 	draft, err := Describe(t.Context(), &Mapping{File: file, Options: options}, nil)
 	require.NoError(t, err)
 	_, lines, _ := strings.Cut(draft.Dictionary, "\n") // the first names the file
-	for _, trace := range []string{"73456", "999", "zebrafinch", "yes", "step"} {
+	for _, trace := range []string{"73456", "999", "zebrafinch", "peritoneal", "step"} {
 		if strings.Contains(lines, trace) {
 			t.Errorf("want no %q in:\n%s", trace, lines)
 		}
 	}
 
+	if want := `ward = "zebrafinch"; dialysis = "peritoneal"`; !strings.Contains(draft.RareLevels, want) {
+		t.Errorf("the drafter reads %q, want %s", draft.RareLevels, want)
+	}
+
 	d, err := ParseDictionary([]byte(draft.Dictionary))
 	require.NoError(t, err)
-	for name, want := range map[string][]string{"ward": {"east", "west"}, "dialysis": {"no", "other"}, "outcome": {"care", "died", "home"}} {
+	for name, want := range map[string][]string{"ward": {"east", "west"}, "dialysis": {"no", "yes"}, "outcome": {"care", "died", "home"}} {
 		if got := slices.Sorted(slices.Values(d.Find(name).Levels)); !slices.Equal(got, want) {
 			t.Errorf("%s has the levels %q, want %q", name, got, want)
 		}

@@ -1,10 +1,13 @@
 package table
 
 import (
+	"fmt"
 	"math"
 	"regexp"
 	"slices"
 	"strings"
+
+	"consilium/internal/base/words"
 )
 
 // setRange drafts a variable's range from its values in all tables, and records the questions that they raise for the draft's reader. It
@@ -40,10 +43,15 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 		}
 	}
 
+	v.Magnitude = d.draftMagnitude(v, opened)
+
 	switch {
 	case dateName.MatchString(v.Label) && isExcelDay(v.Range[0]) && isExcelDay(v.Range[1]):
 		d.notes[v.Name] = "may hold Excel's numbers of days, in which 45840 is 2025-07-02: if so, give the column a date format in Excel"
 		d.questions[v.Name] = "are these dates, as Excel numbers days?"
+	case len(gone) > 0 && d.unattended:
+		d.notes[v.Name] = fmt.Sprintf("has %s in a few rows, far from all other values, which counts as missing",
+			words.And(v.Missing[len(v.Missing)-len(gone):]))
 	case len(gone) > 0:
 		d.questions[v.Name] = "does " + strings.Join(v.Missing[len(v.Missing)-len(gone):], ", ") +
 			" mean missing? It stands apart from all others"
@@ -218,7 +226,7 @@ func areCodes(values []float64) bool {
 // would reveal one patient's value.
 //
 // gone has the codes that are far from all other values and so mean missing. asked has such codes that stay values until a person
-// decides: always 0 and −1, and all of them if keeps is set, as it is for an unattended draft.
+// decides: always 0 and −1, and all but stray ones if keeps is set, as it is for an unattended draft.
 func (v *Variable) setRangeOf(s *spread, keeps, leavesMargin bool) (gone []float64, asked []string) {
 	least := s.least
 	most := s.most
@@ -243,7 +251,8 @@ func (v *Variable) setRangeOf(s *spread, keeps, leavesMargin bool) (gone []float
 
 		// A rare code below 888, such as 99, may be a patient's true value.
 		apart = apart && (codes[code] >= minSharers || math.Abs(code) >= 888 || code < 0)
-		if apart && !keeps && code != 0 && code != -1 {
+		isStray := codes[code] < minSharers && (code <= -9 || code >= 888) && len(s.some) >= minToJudge // too few for a doubt
+		if apart && (!keeps || isStray) && code != 0 && code != -1 {
 			gone = append(gone, code)
 			v.Missing = append(v.Missing, plainNumber(code))
 			continue

@@ -47,6 +47,7 @@ type Mapping struct {
 	Missing []string                  `toml:"missing"` // texts that mean missing here, besides the dictionary's
 	Column  map[string]string         `toml:"column"`  // by variable: a column's name, or an expression over several
 	Recode  map[string]map[string]any `toml:"recode"`  // by variable: a text or number in the file, and what it means
+	Confirm map[string][]any          `toml:"confirm"` // by variable: numbers that are no codes, and "unit" if it has the dictionary's
 
 	Folder  string   `toml:"-"` // in which File is, and Command runs; "" is the current one
 	Strict  bool     `toml:"-"` // a person has to decide about values out of range
@@ -181,7 +182,8 @@ func ParseMapping(text []byte) (*Mapping, error) {
 
 	// A line such as recode.x = … that is pasted below [column] would become a key of that table.
 	for _, key := range keysInOrder(text) {
-		if len(key) > 2 && (key[0] == "column" || key[0] == "recode") && (key[1] == "column" || key[1] == "recode") {
+		if sections := []string{"column", "recode", "confirm"}; len(key) > 2 && slices.Contains(sections, key[0]) &&
+			slices.Contains(sections, key[1]) {
 			return nil, atLine(text,
 				fmt.Errorf("it is inside the section [%s]: move it above the first section, or into "+
 					"[%s] without %s", key[0], key[1], key[1]+"."),
@@ -220,6 +222,11 @@ func ParseMapping(text []byte) (*Mapping, error) {
 		}
 	}
 
+	for variable, entries := range m.Confirm {
+		if err := checkConfirmed(entries); err != nil {
+			return nil, atLine(text, err, "confirm", variable)
+		}
+	}
 	for variable, texts := range m.Recode {
 		for from, to := range texts {
 			if _, err := plainText(to); err != nil {

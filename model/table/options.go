@@ -15,6 +15,9 @@ type Options struct {
 	RoundsPatients func() bool
 	// Rules are those under which the table's study began.
 	Rules Rules
+	// AsksDoubts makes decisions of the cells that can be read, but probably mean something else, such as a sodium of 999. It is for a
+	// study that has yet to begin.
+	AsksDoubts bool
 	// IsUnchecked reads damaged text too, as a snapshot of a release up to 0.17.0 may have it.
 	IsUnchecked bool
 
@@ -38,7 +41,7 @@ type Options struct {
 
 	// Training is set if all questions are networks. The reader then settles some findings that a person would have to decide.
 	Training *Training
-	// Events has the outcomes of questions that are no Training, as expressions. They only lead to warnings.
+	// Events has the outcomes of all questions, as expressions.
 	Events []string
 	// Tolerance is set for a network with tolerant = TRUE or adaptive = TRUE. Unlike Training, it changes values.
 	Tolerance *Tolerance
@@ -80,9 +83,6 @@ type Outcome struct {
 	IsFactor bool   // it is written factor(y)
 	IsShared bool   // a question also uses it in another way, for which a number has to stay a number
 }
-
-// LoneLevelMessage begins the message of a finding on a binary variable that has only one of its levels, and many gaps.
-const LoneLevelMessage = "has only the value "
 
 // ConstantReason begins the reason for leaving out a column that has one value in all rows.
 const ConstantReason = "all rows have "

@@ -10,9 +10,14 @@ const (
 	ByCloseness       // columns are paired by the closeness of their headings; limits, codings and decimal marks need decisions
 	Corrections       // the cells of workbooks are corrected; a lone level needs a decision
 	AllDigits         // a workbook's patients are known by all digits of their numbers, and not by 15
+	TickedBoxes       // lists of codes such as "1,3" are no decimals; this number is for a home that goes on without AllDigits
+	TickedBoxesAndAllDigits
 
-	CurrentRules = AllDigits
+	CurrentRules = TickedBoxesAndAllDigits
 )
 
 // Lack reports whether r came before a rule was added.
 func (r Rules) Lack(added Rules) bool { return r != 0 && r < added }
+
+// RoundPatients reports whether r knows a workbook's patients by 15 digits of their numbers.
+func (r Rules) RoundPatients() bool { return r.Lack(AllDigits) || r == TickedBoxes }

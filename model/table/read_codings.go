@@ -18,7 +18,7 @@ func (o *loader) checkCodings() {
 	for i := range o.report.Findings {
 		f := &o.report.Findings[i]
 		t := o.byName[f.Variable]
-		if !f.unknownTexts || t.variable == nil || t.plain == nil {
+		if f.unknownTexts == nil || t.variable == nil || t.plain == nil {
 			continue
 		}
 		absent, own := t.otherCoding()
@@ -26,7 +26,7 @@ func (o *loader) checkCodings() {
 			continue
 		}
 
-		f.Decide = !o.report.lenient
+		f.Decide = f.IsDoubt || !o.report.lenient
 		f.Message = fmt.Sprintf("no row has %s, but %s is common, so this table may have another coding", tomlText(absent), tomlText(own[0].text))
 
 		// The code that both have needs its meaning, too.

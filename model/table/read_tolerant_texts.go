@@ -9,7 +9,7 @@ import (
 )
 
 // This file decides about unknown texts and classes for a network with tolerant = TRUE. A person decides only if the report has the line
-// that mends an input, or if an outcome may have a further class.
+// that mends an input, if they raise a doubt, or if an outcome may have a further class.
 
 // maxUnknownOutcomes is the share of an outcome's smallest class that may have another value.
 const maxUnknownOutcomes = 1. / 10
@@ -29,9 +29,11 @@ func (o *loader) tolerateFindings() {
 		f := &o.report.Findings[i]
 		t := o.byName[f.Variable]
 		switch {
-		case !f.unknownTexts || t == nil || t.treatment == asDeclared:
+		case f.unknownTexts == nil || t == nil || t.treatment == asDeclared:
 			continue
 		case f.Decide && f.proposed.hasSynonymOf(t.variable.Levels):
+			continue
+		case t.treatment == asInput && o.doubtTexts(t, f):
 			continue
 		case t.treatment == asInput:
 			f.Message += ", and counted as missing"

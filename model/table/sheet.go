@@ -58,9 +58,10 @@ type sheet struct {
 
 	interruption func(step int) error // see [Options.interruption]; may be nil
 
-	visited func(cells [][]byte) // called with every row that eachPatientRow visits, unless nil
-	formats map[int]*cellFormats // results of the first reading, by column
-	ragged  *raggedRows          // found in the first reading
+	visited    func(cells [][]byte) // called with every row that eachPatientRow visits, unless nil
+	formats    map[int]*cellFormats // results of the first reading, by column
+	allFormats *cellFormats         // see formatsOfAll
+	ragged     *raggedRows          // found in the first reading
 }
 
 // newSheet finds out how a file is written and which of its rows are patients, as far as the mapping does not say so.

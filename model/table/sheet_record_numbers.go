@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// A column such as "MRD No." may identify patients although its name is none of the known ones. It is only reported, since another column
+// A column such as "MRD No." may identify patients although its name is none of the known ones. A person decides, since another column
 // of patients would redraw the test patients.
 
 var (
@@ -77,19 +77,23 @@ func (c *recordNumber) joinsPatients(s *sheet) bool {
 	return joins && isPlausible && distinct >= fewPatients && 2*c.decimals < rows
 }
 
-// reportRecordNumbers names the columns by which the table has fewer patients than it counts.
-func (o *loader) reportRecordNumbers() {
+// doubtRecordNumbers asks about the columns by which the table has fewer patients than it counts, unless table.toml names the right one.
+func (o *loader) doubtRecordNumbers() {
 	s := o.sheet
-	if o.report.lenient && !o.drafting { // each new patient's row is scored by itself
+	if !o.mapping.Options.AsksDoubts || o.mapping.Patient != "" {
 		return
 	}
 
+	present := noPatientColumn
+	if s.patients != nil {
+		present = s.patients.column
+	}
 	for _, c := range s.recordNumbers {
-		if (s.patients == nil || s.patients.at != c.at) && c.joinsPatients(s) {
-			o.report.add(Finding{
-				Implausible: true,
-				Message:     fmt.Sprintf("the column %s looks like a patient's number, and some of its values repeat", tomlText(c.column)),
-				Hint:        fmt.Sprintf("if it is one, write patient = %s in table.toml", tomlText(c.column)),
+		if c.column != present && c.joinsPatients(s) {
+			o.doubt(Finding{
+				Message: fmt.Sprintf("the column %s looks like a patient's number, and some of its values repeat", tomlText(c.column)),
+				Hint: fmt.Sprintf(`if it is one, write patient = %s in table.toml, and row = "all", "first" or "last" for the rows that count. `+
+					"Otherwise write patient = %s", tomlText(c.column), tomlText(present)),
 			})
 		}
 	}

@@ -2,23 +2,23 @@ package table
 
 import (
 	"fmt"
-	"slices"
 	"testing"
 
 	"consilium/internal/test/require"
 )
 
-func TestARepeatedRecordNumberIsReportedButNotUsed(t *testing.T) {
+func TestARepeatedRecordNumberIsAskedAboutButNotUsed(t *testing.T) {
 	for _, c := range []struct {
 		header, format string
 		distinct       int
 		mapping        string
-		isReported     bool
+		isAsked        bool
 	}{
 		{"MRD No.", "23%04d", 190, "", true},
 		{"UHID", "A-%05d", 60, "", true},
 		{"Reg no", "%d", 150, "", true},
-		{"patient_id", "%d", 30, "patient = 'id'", true},
+		{"patient_id", "%d", 30, "patient = 'id'", false},
+		{"MRD No.", "23%04d", 190, "patient = 'none'", false},
 		{"MRD No.", "23%04d", 200, "", false},
 		{"Lymph node number", "%d", 25, "", false},
 		{"uric_acid", "%d", 150, "", false},
@@ -31,11 +31,11 @@ func TestARepeatedRecordNumberIsReportedButNotUsed(t *testing.T) {
 		}
 		m, err := ParseMapping([]byte("file = 'rows.csv'\n" + c.mapping))
 		require.NoError(t, err)
+		m.Options.AsksDoubts = true
 		_, report, err := Read([]byte(text), m, &Dictionary{})
 		require.NoError(t, err)
 
-		isReported := slices.ContainsFunc(report.Findings, func(f Finding) bool { return f.Implausible })
-		if isReported != c.isReported || report.Account.Patients != 200 || report.Err() != nil {
+		if (report.Err() != nil) != c.isAsked || c.mapping == "" && report.Account.Patients != 200 {
 			t.Errorf("%+v: got %s", c, report.Text(false))
 		}
 	}

@@ -27,10 +27,10 @@ var (
 
 func setOf(list string) map[string]bool { return asSet(strings.Fields(list)) }
 
-func asSet(texts []string) map[string]bool {
-	set := make(map[string]bool, len(texts))
-	for _, text := range texts {
-		set[text] = true
+func asSet[T comparable](items []T) map[T]bool {
+	set := make(map[T]bool, len(items))
+	for _, item := range items {
+		set[item] = true
 	}
 	return set
 }

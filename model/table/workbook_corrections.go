@@ -185,9 +185,9 @@ func (o *loader) reportRoundedPatients() {
 		f.Decide = true
 		f.Message += ", so different patients count as one, as they would have in this home's earlier studies"
 		o.report.add(f)
-	case repeats:
-		f.Implausible = true
+	case repeats && !p.named:
 		f.Message += ", so those that repeat may be of different patients"
-		o.report.add(f)
+		f.Hint += fmt.Sprintf(". If they are right, write patient = %s in table.toml", tomlText(p.column))
+		o.doubt(f)
 	}
 }

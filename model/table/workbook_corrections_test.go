@@ -79,11 +79,11 @@ func TestPatientsWhomRoundingMergesAreRefused(t *testing.T) {
 		book := testBook{sheets: [][][]testCell{rows}}.bytes(t)
 
 		inHome := func(rounds bool) *Mapping {
-			return &Mapping{Row: rowFirst, Options: Options{RoundsPatients: func() bool { return rounds }}}
+			return &Mapping{Row: rowFirst, Options: Options{AsksDoubts: rounds, RoundsPatients: func() bool { return rounds }}}
 		}
 		now, report, err := Read(book, inHome(true), d)
 		require.NoError(t, err)
-		if text := report.Text(false); strings.Contains(text, "15 digits") != c.isNamed || (report.Err() != nil) != c.refuses {
+		if text := report.Text(false); strings.Contains(text, "15 digits") != c.isNamed || (report.Err() != nil) != c.isNamed {
 			t.Errorf("%s: %s", name, text)
 		}
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/model/holdout"
@@ -114,14 +113,6 @@ func (task) about(j *Job) (all []string) {
 	work := j.Work.(rounds.Training)
 	if _, why := j.Study.Slices(j.Roster.Thresholds(), uint64(work.Program.Values()), uint64(work.Program.Limit())); why != "" {
 		all = append(all, fmt.Sprintf("scheme %s, %s", j.Study.Scheme, why))
-	}
-
-	if j.Fit != nil {
-		for _, f := range j.Fit.Findings {
-			if f.Implausible {
-				all = append(all, fmt.Sprintf("WARNING: %s; %s", strings.TrimSpace(f.Variable+" "+f.Message), f.Hint))
-			}
-		}
 	}
 
 	if warning := holdout.TaskWarning(work.Train, work.Test); warning != "" {

@@ -5,14 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
-	"consilium/model/outcome"
 	"consilium/model/outofrange"
 	"consilium/model/table"
 	"consilium/node"
@@ -85,6 +83,8 @@ type Job struct {
 	owners  map[uint64]uint64 // see ownersOf
 	helpers []int             // members without patients in the study
 	charged budget.Patients   // whose budget a private study spends
+
+	isHanded bool // a rehearsal has named its table
 }
 
 // kind has a method for each difference between kinds of study.
@@ -113,7 +113,7 @@ func kindOf(s *study.Study) kind { return kinds[s.Kind()] }
 // here keeps the rows that it began with. Otherwise New reads file or, without one, the hospital's table. The error has every
 // reason why the study cannot run here. The job is returned with it and says what was found.
 func New(ctx context.Context, p Place, s *study.Study, file string) (*Job, error) {
-	j := &Job{Place: p, Study: s, kind: kindOf(s)}
+	j := &Job{Place: p, Study: s, kind: kindOf(s), isHanded: p.Together && file != ""}
 	return j, j.prepare(ctx, file)
 }
 
@@ -345,21 +345,7 @@ func (j *Job) Begin() error {
 		return err
 	}
 	// The results may be written after the snapshot is gone.
-	return outofrange.Save(j.dir(), slices.Concat(j.OutOfRange, j.describeLoneOutcomes()))
-}
-
-// describeLoneOutcomes warns of the outcomes of statistical questions that this hospital's table may write as "yes" or nothing.
-func (j *Job) describeLoneOutcomes() (sentences []string) {
-	if j.Fit == nil || outcome.TrainingOf(slices.Collect(maps.Values(j.Study.Analysis)), nil) != nil {
-		return nil
-	}
-	for _, f := range j.Fit.Findings {
-		if outofrange.IsLoneLevel(f) {
-			sentences = append(sentences, fmt.Sprintf("In your table, %s %s. The study took empty for unknown, which can make the results "+
-				"wrong. %s.", f.Variable, f.Message, words.Capital(f.Hint)))
-		}
-	}
-	return sentences
+	return outofrange.Save(j.dir(), j.OutOfRange)
 }
 
 // Write writes the results of a finished study into a folder. state is the study's last one.

@@ -57,54 +57,6 @@ func countRepeated(j *job.Job) (used, all int) {
 	return j.Counts.Used, j.Counts.Patients
 }
 
-// describeImplausible names values in this hospital's table that look like a code for "not measured", or like patients' numbers.
-func describeImplausible(j *job.Job) (sentences []string) {
-	if j.Fit == nil {
-		return nil
-	}
-
-	for _, f := range j.Fit.Findings {
-		if f.Implausible && f.Variable != "" && !outofrange.IsLoneLevel(f) && !outofrange.IsReplacedHeap(f) {
-			sentences = append(sentences, fmt.Sprintf("%s %s.", words.Capital(labelOf(j.Study, f.Variable)), f.Message))
-		}
-	}
-	if sentences != nil {
-		sentences = append(sentences, "If that means “not measured”, the results will be wrong. Ask your data team before you approve.")
-	}
-	return slices.Concat(sentences, describeLoneLevels(j), describeRecordNumbers(j))
-}
-
-// describeLoneLevels names the variables that this hospital's table may write as "yes" or nothing, with the lines that say what is meant.
-func describeLoneLevels(j *job.Job) (sentences []string) {
-	for _, f := range j.Fit.Findings {
-		if outofrange.IsLoneLevel(f) {
-			sentences = append(sentences, fmt.Sprintf("%s %s.", words.Capital(labelOf(j.Study, f.Variable)), f.Message), words.Capital(f.Hint)+".")
-		}
-	}
-
-	if sentences == nil {
-		return nil
-	}
-	return append(sentences, "Then import the table again. Otherwise the study takes empty for unknown, which can make the results wrong.")
-}
-
-// describeRecordNumbers names the columns by which this hospital's table may have fewer patients than the study counts.
-func describeRecordNumbers(j *job.Job) (sentences []string) {
-	for _, f := range j.Fit.Findings {
-		if f.Implausible && f.Variable == "" {
-			sentences = append(sentences, words.Capital(f.Message)+".", words.Capital(f.Hint)+", and import the table again.")
-		}
-	}
-
-	switch {
-	case sentences == nil:
-		return nil
-	case j.Study.Privacy != nil:
-		return append(sentences, "Otherwise the noise (ε) protects each row, and not each person.")
-	}
-	return append(sentences, "Otherwise a person with several rows counts as several patients.")
-}
-
 // describeOutOfRange warns of this hospital's values outside a study's ranges, and says how to get wider ones.
 func describeOutOfRange(p *proposal.Study, j *job.Job) []string {
 	if j.OutOfRange == nil {

@@ -11,7 +11,6 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/model/outofrange"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
 )
@@ -88,30 +87,32 @@ func TestMergedStagesNeedTheConsentOfAContradictingPartner(t *testing.T) {
 	})
 }
 
-func TestAQuestionWarnsOfAnOutcomeOfYesOrNothing(t *testing.T) {
+func TestAnOutcomeOfYesOrNothingStopsTheApprovalUntilItIsAnswered(t *testing.T) {
 	long.SkipIfShort(t)
 
 	synctest.Test(t, func(t *testing.T) {
 		const line = `recode.died = { "" = "no" }`
 		f := proposeOnStages(t, "glm(died ~ referred, binomial)", "")
-		for _, i := range []int{1, 2} {
+		approve := func(i int) error {
 			f.wait(i, "pilot", proposal.Asked)
-			shown, err := f.services[i].Show(t.Context(), "pilot", "")
+			_, err := f.services[i].Show(t.Context(), "pilot", "")
 			require.NoError(t, err)
-			if got := strings.Count(shown.Text, line); got != i-1 {
-				t.Errorf("hospital %d reads the line %d times in:\n%s", i+1, got, shown.Text)
-			}
 			_, err = f.services[i].Answer(t.Context(), "pilot", Reply{Approve: true, Accept: exactly})
-			require.NoError(t, err)
+			return err
+		}
+		require.NoError(t, approve(1))
+		if err := approve(2); err == nil || !strings.Contains(err.Error(), line) {
+			t.Fatalf("got %v, want a refusal with %s", err, line)
 		}
 
+		snapshot, err := tables.Current(t.Context(), f.Homes[2])
+		require.NoError(t, err)
+		mapping := filepath.Join(t.TempDir(), "table.toml")
+		require.NoError(t, os.WriteFile(mapping, fmt.Appendf(nil, "file = %q\n%s", snapshot.Rows(), line), 0o600))
+		_, err = tables.Add(t.Context(), f.Homes[2], mapping)
+		require.NoError(t, err)
+
+		require.NoError(t, approve(2))
 		f.wait(2, "pilot", proposal.Finished)
-		files, _ := filepath.Glob(filepath.Join(f.Homes[2], "studies", "*", outofrange.File))
-		if len(files) != 1 {
-			t.Fatalf("the remarks for the results are in %v", files)
-		}
-		if saved, _ := outofrange.Read(filepath.Dir(files[0])); !strings.Contains(strings.Join(saved, " "), line) {
-			t.Errorf("the results get %q, want %s", saved, line)
-		}
 	})
 }

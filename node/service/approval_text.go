@@ -113,7 +113,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	if followsRestore(e) {
 		shown.Unknown = strings.TrimSpace(shown.Unknown + " " + forgottenStudies)
 	}
-	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeImplausible(j), describeOutcomes(j), describeEqualRows(j))
+	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeOutcomes(j), describeEqualRows(j))
 
 	folder := folderChoice{j.Place, p.Spec}
 	folder.describe(&shown.Provenance)

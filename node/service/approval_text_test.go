@@ -78,7 +78,7 @@ func TestWhatWasReadIsReadAgain(t *testing.T) {
 	}
 }
 
-func TestApproversAreToldOfImplausibleValues(t *testing.T) {
+func TestACodeInTheProposersTableStopsTheProposal(t *testing.T) {
 	long.SkipIfShort(t)
 
 	synctest.Test(t, func(t *testing.T) {
@@ -86,17 +86,16 @@ func TestApproversAreToldOfImplausibleValues(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "table.csv")
 		rows := "number,age,sex\n"
 		for i := range 40 {
-			rows += fmt.Sprintf("%d,0,f\n", i)
+			rows += fmt.Sprintf("%d,%d,f\n", i, i%2*(50+i))
 		}
 		require.NoError(t, os.WriteFile(file, []byte(rows), 0o600))
 		_, err := tables.Add(t.Context(), f.Homes[0], file)
 		require.NoError(t, err)
 
 		files := map[string][]byte{proposal.StudyFile: []byte(askedStudy), "d.toml": []byte(askedDictionary)}
-		shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
-		require.NoError(t, err)
-		if want := "Age is 0 in all 40 rows"; !strings.Contains(shown.Text, want) {
-			t.Errorf("got %v, want it to contain %q", shown.Text, want)
+		_, err = NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Files: files})
+		if want := "confirm.age = [0]"; err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a refusal with %s", err, want)
 		}
 	})
 }

@@ -371,6 +371,9 @@ func definition(v *table.Variable) string {
 	default:
 		name += fmt.Sprintf(", %v to %v", v.Range[0], v.Range[1])
 	}
+	if v.Magnitude > 0 && v.Range == table.NoRange {
+		name += fmt.Sprintf(", about %v", v.Magnitude)
+	}
 	if v.Value != nil {
 		name += calculatedMark + v.Value.String() + ")"
 	}

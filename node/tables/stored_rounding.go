@@ -14,13 +14,13 @@ import (
 // roundsPatients reports whether the table's study, or else a new study of its home, rounds the patients' numbers.
 func (t Table) roundsPatients() bool {
 	if t.rules != 0 && !t.begunEarlier {
-		return t.rules.Lack(table.AllDigits)
+		return t.rules.RoundPatients()
 	}
 
 	// The first study that takes all digits settles it, whichever snapshots are removed later.
 	readers, _ := durable.Glob(t.home, "studies/*/"+readerFile) // inUse meets the same error
 	for _, file := range readers {
-		if rules, _ := readRules(file); !rules.Lack(table.AllDigits) {
+		if rules, _ := readRules(file); !rules.RoundPatients() {
 			return false
 		}
 	}

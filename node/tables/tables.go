@@ -388,7 +388,7 @@ func (t Table) Begin(study string) error {
 	if _, err := os.Stat(filepath.Join(study, tableFile)); errors.Is(err, fs.ErrNotExist) {
 		rules := table.CurrentRules
 		if t.roundsPatients() {
-			rules = table.Corrections
+			rules = table.TickedBoxes
 		}
 		if err := durable.WriteFile(filepath.Join(study, readerFile), fmt.Append(nil, int(rules)), 0o600); err != nil {
 			return err

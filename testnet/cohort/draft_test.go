@@ -106,6 +106,7 @@ func TestARepeatedPatientNumberIsNoInput(t *testing.T) {
 		{"ID", "%d", 237, Asked{}, true},
 	} {
 		file := withColumn(t, c.column, func(row int) string { return fmt.Sprintf(c.format, 1000+3*(row%c.distinct)) })
+		c.about.Rules = table.CurrentRules // a new study would first ask about the repeats
 		got, err := FromFiles(t.Context(), "", []string{file}, 3, c.about)
 		require.NoError(t, err)
 		if stays := got.Dictionary.Called(c.column) != nil; stays != c.stays {
@@ -127,32 +128,5 @@ func TestWrittenTablesKeepInvalidValuesApartFromGaps(t *testing.T) {
 	require.NoError(t, err)
 	if y := again.Tables[0].Columns["y"]; table.CountValues(y, table.IsInvalid) != 60 || table.CountValues(y, table.IsGap) != 60 {
 		t.Errorf("%s; expected 60 invalid values and 60 gaps", table.DescribeCauses(table.MissingCauses("y", y)))
-	}
-}
-
-func TestARehearsalNotesACodeThatWasConvertedIntoTheRange(t *testing.T) {
-	const heap = "creatinine is 11.3 in 40 rows, far from all other values"
-
-	dictionary := tempFile(t, "dictionary.toml", "[variable]\nage = { range = [18, 110], step = 1 }\n"+
-		"creatinine = { range = [0, 20], step = 0.01 }\n")
-	converted := fmt.Sprintf("file = %q\ncolumn.creatinine = \"umol / 88.4\"\n", withColumn(t, "umol", inTurn("60 70 80 90 100 999")))
-	recoded := converted + `recode.creatinine = { 999 = "" }`
-
-	for _, c := range []struct {
-		question, mapping string
-		want              bool
-	}{
-		{"lm(age ~ creatinine)", converted, true},
-		{"lm(age ~ .)", converted, true},
-		{"nnet(age ~ .)", converted, false},
-		{"lm(age ~ 1)", converted, false},
-		{"lm(age ~ creatinine)", recoded, false},
-	} {
-		read, err := FromFiles(t.Context(), dictionary, []string{tempFile(t, "table.toml", c.mapping)}, 3, asking(c.question))
-		require.NoError(t, err)
-
-		if notes := strings.Join(read.Notes, "\n"); strings.Contains(notes, heap) != c.want {
-			t.Errorf("%s: the notes are %q; want the heap among them: %v", c.question, notes, c.want)
-		}
 	}
 }

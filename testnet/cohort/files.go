@@ -23,11 +23,15 @@ import (
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
 	Questions  []string // as they are written, for the variables that group rows
+	Without    []string // the columns for which a dot does not stand
 	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
 	Population string
 	Complete   any  // the study's key of that name
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
 	KeepsNames bool // a draft's variables are not renamed as the questions call them
+
+	// Rules are zero for a new study. With any others the tables raise no doubts: the run was saved, or its nodes ask for themselves.
+	Rules table.Rules
 
 	Encoding string            // of the tables, if the command names one
 	Loaded   map[string][]byte // by file, as in [table.Options]
@@ -137,6 +141,9 @@ func Read(ctx context.Context, dictionary string, files []string, hospitals int,
 	if err == nil {
 		err = c.makeHospitals(ctx, files, hospitals, about, left)
 	}
+	if err == nil && namesColumn(about.Split) && about.Rules == 0 {
+		err = checkSites(ctx, dictionary, files[0], hospitals, about)
+	}
 	if err != nil {
 		return nil, nil, &input.Error{Cause: err}
 	}
@@ -217,6 +224,8 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	c := &Cohort{}
 	options := asked.draftOptions()
 	options.Tolerance = outcome.ToleranceOf(asked.Questions, outcome.Selection{Population: asked.Population, Complete: asked.Complete})
+	options.Rules = asked.Rules
+	options.AsksDoubts = asked.Rules == 0
 	_, clusters := clustersOf(asked.Questions)
 	for _, file := range files {
 		m, err := table.MappingIn(file, asked.Encoding)
@@ -252,25 +261,8 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 		left = UnusedColumns(reports...)
 	}
 
-	subtracted := outcome.Subtracted(asked.Questions)
-	used := slices.DeleteFunc(slices.Clone(asked.Variables), func(name string) bool { return slices.Contains(subtracted, name) })
-	for i, name := range used {
-		if v := c.Dictionary.Called(name); v != nil && name != "." && name != "hospital" {
-			used[i] = v.Name
-		}
-	}
-	for i, r := range reports {
-		if used != nil {
-			r.About(c.Dictionary, used, asked.Population)
-		}
-		if !asked.Strict {
-			r.Overlook()
-		}
-		if err := r.Err(); err != nil && options.Training != nil && mappings[i].File == files[i] {
-			return nil, nil, fmt.Errorf("%w.\nA rehearsal takes a table.toml in place of the table, if it also has file = %q", err, files[i])
-		} else if err != nil {
-			return nil, nil, err
-		}
+	if err := c.checkDecisions(files, reports, asked); err != nil {
+		return nil, nil, err
 	}
 	c.Notes = c.describeReading(reports, asked)
 	if warnings := outcome.Warnings(options.Outcomes, c.Tables, d == nil); warnings != nil {
@@ -282,12 +274,12 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 // describeReading says how the tables were read. It gives each note once, with all hospitals to which it applies.
 func (c *Cohort) describeReading(reports []*table.Report, asked Asked) (lines []string) {
 	of := map[string][]string{}
-	for i, r := range reports {
+	for _, r := range reports {
 		account := []string{r.Account.String()}
 		if r.Folder != nil {
 			account = append([]string{r.Folder.Reading()}, r.Folder.Lines()...)
 		}
-		for _, note := range slices.Concat(account, r.Notes(asked.Variables), describeHeaps(c.Tables[i], asked)) {
+		for _, note := range slices.Concat(account, r.Notes(asked.Variables)) {
 			if of[note] == nil {
 				lines = append(lines, note)
 			}
@@ -299,21 +291,6 @@ func (c *Cohort) describeReading(reports []*table.Report, asked Asked) (lines []
 		lines[i] = strings.Join(of[note], ", ") + ": " + note
 	}
 	return lines
-}
-
-// describeHeaps names the numbers of a statistical question that lie within their range and yet look like a code for "not measured", as
-// `data check` does. A training gets no such notes: it reads all columns, among which true heaps, such as 30 of 30 days, are common.
-func describeHeaps(t *table.Table, asked Asked) []string {
-	if len(asked.Questions) == 0 || outcome.TrainingOf(asked.Questions, nil) != nil {
-		return nil
-	}
-
-	variables := asked.Variables
-	if slices.Contains(variables, ".") {
-		variables = nil
-	}
-	heaps := table.Report{Findings: t.Implausible(variables)}
-	return heaps.Notes(nil)
 }
 
 // renameAsAsked renames the variables of a drafted dictionary as the questions call them. Questions may use the columns' names in any

@@ -2,6 +2,7 @@ package cohort
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -80,6 +81,7 @@ func isPlainFile(m *table.Mapping) bool {
 }
 
 func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*Parts, error) {
+	about.Rules = cmp.Or(about.Rules, table.CurrentRules)
 	c, left, err := readFiles(ctx, dictionary, []string{file}, about)
 	if err != nil {
 		return nil, err

@@ -34,7 +34,9 @@ type siteColumn struct {
 // values that an ordinary draft takes for missing.
 func readSites(ctx context.Context, file string, about Asked) (*siteColumn, error) {
 	name := about.Split
-	c, left, err := readFiles(ctx, "", []string{file}, Asked{Variables: []string{name}, Levels: []string{name}, Encoding: about.Encoding})
+	c, left, err := readFiles(ctx, "", []string{file}, Asked{
+		Variables: []string{name}, Levels: []string{name}, Encoding: about.Encoding, Rules: table.CurrentRules,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("split: %w", err)
 	}

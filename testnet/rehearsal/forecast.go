@@ -23,8 +23,6 @@ type Forecast struct {
 	// Without a Refusal, these are the questions and the patients as the nodes read them.
 	Questions analysis.Together
 	Tables    []*table.Table
-	Suspects  []string // the inputs that a tolerant network replaces for many patients, each with their number and its table
-	Doubts    []string // the findings on inputs that a table may write as "yes" or nothing, each with its table
 
 	// Contradicting has the tables that contradict a network's merged stages, and Merged has these stages, once each.
 	Contradicting []string
@@ -67,25 +65,9 @@ func (f *Forecast) read(ctx context.Context, s *study.Study, m *table.Mapping) e
 		}
 	}
 
-	var rare []string
-	for _, suspect := range outofrange.Suspects(rows, s.VariablesRead()) {
-		text := fmt.Sprintf("%s for %s of the %s in %s", suspect.Variable, words.Thousands(suspect.Patients),
-			words.Count(rows.CountPatients(nil), "patient"), m.Source())
-		if suspect.MayBeRare {
-			rare = append(rare, text)
-		} else {
-			f.Suspects = append(f.Suspects, text)
-		}
-	}
-	if rare != nil {
-		f.Doubts = append(f.Doubts, fmt.Sprintf("Real nodes would replace %s. %s", words.And(rare), outofrange.RareLevels))
-	}
-
 	for _, finding := range report.Findings {
 		if finding.Decide {
 			f.Misfits = words.Add(f.Misfits, finding.Variable)
-		} else if outofrange.IsLoneLevel(finding) || outofrange.IsReplacedHeap(finding) {
-			f.Doubts = append(f.Doubts, fmt.Sprintf("In %s, %s %s: %s.", m.Source(), finding.Variable, finding.Message, finding.Hint))
 		}
 	}
 	return report.Err()

@@ -25,6 +25,14 @@ type Style struct {
 	hasFloats, trimsZeros               bool // 1.0 for 1, and 1.5 for 1.50
 }
 
+// DecimalLine returns the line of table.toml that states the style's decimal mark.
+func (s Style) DecimalLine() string {
+	if s.hasDecimalComma {
+		return `decimal = ","`
+	}
+	return `decimal = "."`
+}
+
 // SiteColumn is the header under which [World.Pooled] names the hospitals.
 const SiteColumn = "centre"
 
@@ -89,7 +97,7 @@ func (s Style) header(text string, columns []*Column) string {
 func (s Style) cell(c *Column, site int, x float64) string {
 	switch own := c.cellAt[site]; {
 	case math.IsNaN(x):
-		return s.gap
+		return cmp.Or(c.gapAt[site], s.gap)
 	case own != nil && own(x) != "":
 		return own(x)
 	case c.Levels == nil:

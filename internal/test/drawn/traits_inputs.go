@@ -59,7 +59,9 @@ var inputTraits = map[string]trait{
 	"diagnoses":     levels("diag_1", "250|428|486|786"),
 	"coded-types":   levels("admission_type_id", "1|2|3|6"),
 	"alleles":       alleles,
-	"own-level":     ownLevel,
+	"own-level":     doubtful(ownLevel),
+	"level-at-two":  doubtful(levelAtTwo),
+	"ticked-boxes":  levels("history", "1|2|3|4|1,3|3,4"),
 	"rare-level":    rare("tobacco", "never|former|pipe", 3),
 	"rare-stage":    ordered(rare("stage", "I|II|III|IV", 6)),
 	"grades":        ordered(levels("frailty", "low|medium|high")),
@@ -86,6 +88,8 @@ var inputTraits = map[string]trait{
 	"other-litre":       renamed("Urea (mmol/l)", "Urea [mmol/L]"),
 	"other-language":    doubtful(renamed("height", "Körpergröße")),
 	"other-unit":        doubtful(otherQuantity("Bilirubin (mg/l)", "Bilirubin (mg/dl)", 0.1)),
+	"silent-unit":       doubtful(silentUnit),
+	"coded-gaps":        doubtful(codedGaps),
 	"other-sign":        doubtful(otherQuantity("MONO#", "MONO%", 1.1)),
 	"other-twins":       otherTwins,
 	"other-encoding":    doubtful(otherEncoding),
@@ -174,6 +178,33 @@ func ownLevel(w *World) {
 	w.addEffect(w.addLevels("device", Input, []string{"mask", "tube", "ecmo"}, func(row int) int {
 		return w.random.IntN(2 + indicator(w.sites[row] == site))
 	}))
+}
+
+// levelAtTwo adds a common level that only the proposer and one partner have.
+func levelAtTwo(w *World) {
+	site := w.partner()
+	w.addEffect(w.addLevels("reason", Input, []string{"asthma", "fracture", "shock"}, func(row int) int {
+		return w.random.IntN(2 + indicator(w.sites[row] == 0 || w.sites[row] == site))
+	}))
+}
+
+// silentUnit adds a number that a partner has in another unit, under the same header.
+func silentUnit(w *World) {
+	numbers("creatinine", "%.2f", func(w *World, _ int) float64 { return w.logNormal(0.1, 0.3) })(w)
+	factor := pick(w, 88.4, 10, 0.1)
+	w.last().cellAt[w.partner()] = func(x float64) string { return fmt.Sprintf("%.4f", factor*x) }
+}
+
+// codedGaps adds a number that a third of a partner's patients lack, and for which its export has a code.
+func codedGaps(w *World) {
+	normal("sodium", 139, 4, "%.0f")(w)
+	site := w.partner()
+	w.last().gapAt[site] = pick(w, "999", "-9999", "0", "-1", "8888")
+	for _, row := range w.Rows(site) {
+		if row%3 == 0 {
+			w.last().Values[row] = math.NaN()
+		}
+	}
 }
 
 // alleles adds levels that differ only in letter case, which no style may change.

@@ -33,8 +33,10 @@ var tableTraits = map[string]trait{
 	"dates":        dates("admitted"),
 	"workbook":     workbook,
 	"long-numbers": longPatientNumbers,
+	"readmissions": readmissions,
 
 	"semicolons":      style(func(s *Style) { s.separator, s.hasDecimalComma = ";", true }),
+	"bare-semicolons": bareSemicolons,
 	"german":          style(func(s *Style) { s.separator, s.hasDecimalComma, s.groupsThousands = ";", true, true }),
 	"tabs":            style(func(s *Style) { s.separator, s.isUTF16 = "\t", true }),
 	"quoted":          style(func(s *Style) { s.hasByteOrderMark, s.isQuoted = true, true }),
@@ -159,6 +161,26 @@ func longPatientNumbers(w *World) {
 	identifiers("subject_id", "202601010%d")(w)
 	w.doubt(w.last())
 	asWorkbook(w)
+}
+
+// readmissions adds the numbers of records under a header that no reader knows. Some of a partner's patients have two rows.
+func readmissions(w *World) {
+	w.RepeatsAt = w.partner()
+	other("MRD No.", func(w *World, row int) string {
+		if w.sites[row] == w.RepeatsAt && row%10 == 1 {
+			row--
+		}
+		return fmt.Sprint("R-", 40000+row)
+	})(w)
+	w.doubt(w.last())
+}
+
+// bareSemicolons gives the marker three decimals, and a partner semicolons without a decimal comma.
+func bareSemicolons(w *World) {
+	marker := w.Columns[1]
+	marker.format = "%.3f"
+	w.Styles[w.partner()].separator = ";"
+	w.doubt(marker)
 }
 
 func identifiers(header, format string) trait {

@@ -60,6 +60,7 @@ type Column struct {
 	format   string                          // of numbers, for package fmt
 	headerAt map[int]string                  // by site, if it differs
 	cellAt   [New + 1]func(x float64) string // by site; nil or "" for the usual spelling
+	gapAt    [New + 1]string                 // by site; "" for that of its style
 	isAbsent [New + 1]bool
 
 	isComplete bool // it gets no gaps, since a site writes a level as nothing
@@ -76,6 +77,7 @@ type World struct {
 	Flags         []string
 	HasDictionary bool     // the rehearsal gets the first hospital's draft, instead of making its own
 	IsApproximate bool     // the manual does not promise the model of [World.Fit]
+	RepeatsAt     int      // the partner whose record numbers repeat, or 0
 	Secrets       []string // texts that identify people
 
 	sites []int     // by row

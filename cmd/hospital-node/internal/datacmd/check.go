@@ -89,11 +89,9 @@ func checkData(ctx context.Context, a *cli.App, f *CheckFlags) (r *table.Report,
 	} else if d, wrong := findDictionary(f.dictionary, m.Folder); wrong != nil {
 		err = wrong
 	} else {
-		var rows *table.Table
 		m.Inspect = true
-		if rows, r, err = table.Open(ctx, m, d); err == nil {
-			r.Findings = append(r.Findings, rows.Implausible(nil)...)
-		}
+		m.Options.AsksDoubts = true
+		_, r, err = table.Open(ctx, m, d)
 	}
 	if err != nil && r == nil && ctx.Err() == nil {
 		err = cli.BadInput(err)

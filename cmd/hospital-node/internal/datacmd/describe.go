@@ -140,6 +140,7 @@ func describeData(ctx context.Context, _ *cli.App, f *dataDescribeFlags) (*dataD
 		return nil, cli.BadInput(err)
 	}
 	m.Options.LeavesMargin = true
+	m.Options.AsksDoubts = d != nil // a drafted dictionary has its own questions
 	draft, err := table.Describe(ctx, m, d)
 	if err != nil {
 		if missing != nil {

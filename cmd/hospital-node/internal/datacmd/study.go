@@ -84,6 +84,8 @@ func describeForStudy(ctx context.Context, a *cli.App, f *dataDescribeFlags) (*d
 		m = task.Mapping(m)
 	}
 	m.Options.Training = outcome.TrainingOf(study.QuestionsInOrder(s.Analysis), used)
+	m.Options.Events = outcome.EventsOf(study.QuestionsInOrder(s.Analysis))
+	m.Options.AsksDoubts = true
 	draft, err := table.Describe(ctx, m, d)
 	if err != nil {
 		return nil, cli.BadInput(err)

@@ -27,6 +27,9 @@ func (c Coding) IsPlain() bool { return c.Order == nil && c.Merged == nil }
 // Merges reports whether a level counts as the reference however many patients it has.
 func (c Coding) Merges(level int) bool { return slices.Index(c.Merged, level) > 0 }
 
+// Relates reports whether the call says to which other levels a level is similar.
+func (c Coding) Relates(level int) bool { return slices.Contains(c.Order, level) || c.Merges(level) }
+
 // Reference returns the reference among the levels that are kept, or [design.NoColumn] if none can be.
 func (c Coding) Reference(kept []bool) int {
 	if c.Merged != nil && kept[c.Merged[0]] {

@@ -10,28 +10,18 @@ import (
 	"consilium/model/formula"
 )
 
-// Some exports have "yes" or nothing. A network would then learn only from that hospital's events, or fill its gaps with the commonest
-// level, which may well be "yes". Only a person knows what the gaps mean.
+// Some exports have "yes" or nothing. A study would then use only that hospital's events, or fill its gaps with the commonest level,
+// which may well be "yes". Only a person knows what the gaps mean.
 
-// checkLoneLevels reports each binary variable of a network that has only one of its levels, and many gaps. An outcome with only events
-// needs a decision. A small hospital may well have no event, and an input's gaps are often filled with the right level, so these get a
-// warning at most. Of a statistical question only such an outcome is reported, and as a warning, since it counts its incomplete patients.
-func (o *loader) checkLoneLevels() {
-	options := o.mapping.Options
-	isTraining := options.Training != nil
-	events := options.Events
-	if isTraining {
-		events = options.Training.Events
-	}
-	if events == nil || options.Rules.Lack(Corrections) {
-		return
-	}
+// minWithoutEvent is the number of outcomes up to which a hospital may well have no event.
+const minWithoutEvent = 50
 
+// doubtLoneLevels asks about each binary variable that has many gaps, and only the level that an export would write out.
+func (o *loader) doubtLoneLevels() {
+	events := o.mapping.Options.Events
 	outcomes := o.outcomeSources(events)
 	for _, t := range o.targets {
-		isUsed := isTraining && (options.Training.Used == nil || slices.Contains(options.Training.Used, t.name))
-		isOutcome := slices.Contains(outcomes, t.name)
-		if t.variable == nil || t.plain == nil || !isUsed && !isOutcome {
+		if t.variable == nil || t.plain == nil {
 			continue
 		}
 
@@ -40,32 +30,33 @@ func (o *loader) checkLoneLevels() {
 			continue
 		}
 
+		rows := len(t.column.Values)
 		gaps := t.countRecordedGaps()
-		if gaps < minSharers || !isNotable(gaps, len(t.column.Values)) {
+		if gaps < minSharers || !isNotable(gaps, rows) {
 			continue
 		}
 		lone, other := t.loneLevel()
 		texts := t.plain.gapTexts()
 		isSettled := slices.ContainsFunc(texts, func(text string) bool { return o.mapping.Recode[t.name][text] != nil })
-		if lone == "" || texts == nil || isSettled || !isOutcome && !t.deservesLoneLevelWarning(lone, gaps) {
+		if lone == "" || texts == nil || isSettled {
 			continue
 		}
 
-		hasOnlyEvents := isOutcome && !t.isNonEvent(lone, events)
-		if !isTraining && !hasOnlyEvents {
+		isDoubtful := mayBeTicked(lone, other) && rows-gaps >= minSharers
+		if slices.Contains(outcomes, t.name) {
+			isDoubtful = !t.isNonEvent(lone, events) || rows-gaps > minWithoutEvent
+		}
+		if !isDoubtful {
 			continue
 		}
 
-		found := LoneLevelMessage + tomlText(lone)
+		found := "has only the value " + tomlText(lone)
 		if t.countUnlisted() > 0 {
 			found += " among the dictionary's levels"
 		}
-		decide := isTraining && hasOnlyEvents && !o.report.lenient
-		o.report.add(Finding{
-			Decide:      decide,
-			Implausible: !decide,
-			Variable:    t.name,
-			Message:     fmt.Sprintf("%s, and is empty in %s of %s", found, words.Thousands(gaps), words.Count(len(t.column.Values), "row")),
+		o.doubt(Finding{
+			Variable: t.name,
+			Message:  fmt.Sprintf("%s, and is empty in %s of %s", found, words.Thousands(gaps), words.Count(rows, "row")),
 			Hint: fmt.Sprintf("if empty means %s, write %s in table.toml. If it means unknown, write %s", tomlText(other),
 				o.mapping.recodeLine(t.name, texts, other), o.mapping.recodeLine(t.name, texts, "")),
 		})
@@ -83,18 +74,10 @@ func (t *target) isNonEvent(level string, events []string) bool {
 	return slices.Index(t.variable.Levels, level) == 0 && slices.Contains(events, t.name)
 }
 
-// deservesLoneLevelWarning reports whether an input may be "yes" or nothing. A category also seems to have a lone level if the
-// dictionary lacks its others, as a private draft does when they are rare. Recoding its gaps would then invent values.
-func (t *target) deservesLoneLevelWarning(lone string, gaps int) bool {
-	switch {
-	case areSynonyms(lone, "no"):
-		return false
-	case areSynonyms(lone, "yes"):
-		return true
-	}
-
-	unlisted := t.countUnlisted()
-	return unlisted < minSharers || !isNotable(unlisted, len(t.column.Values)-gaps)
+// mayBeTicked reports whether an input's lone level is one that an export may write out, while it leaves the other empty.
+func mayBeTicked(lone, other string) bool {
+	return areSynonyms(lone, "yes") || areSynonyms(lone, "dead") || areSynonyms(other, "no") ||
+		slices.Contains([]string{"none", "absent", "unchecked"}, strings.ToLower(other))
 }
 
 // countUnlisted counts a category's rows whose text is neither a level nor a word for a missing value.
@@ -167,17 +150,4 @@ func (in *input) gapTexts() (texts []string) {
 
 	slices.Sort(texts)
 	return texts
-}
-
-// recodeLine returns a variable's line for table.toml with a meaning for some further texts. The file can have only one such line.
-func (m *Mapping) recodeLine(variable string, texts []string, meaning string) string {
-	var pairs []string
-	for _, from := range sortedKeys(m.Recode[variable]) {
-		to, _ := plainText(m.Recode[variable][from]) // was checked when it was read
-		pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
-	}
-	for _, text := range texts {
-		pairs = append(pairs, tomlKey(text)+" = "+tomlText(meaning))
-	}
-	return fmt.Sprintf("recode.%s = { %s }", tomlKey(variable), strings.Join(pairs, ", "))
 }

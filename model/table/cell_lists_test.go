@@ -1,0 +1,42 @@
+package table
+
+import (
+	"fmt"
+	"testing"
+
+	"consilium/internal/test/require"
+)
+
+func TestTickedBoxesAreNoDecimals(t *testing.T) {
+	for _, c := range []struct{ format, cells, want string }{
+		{`%d.5,"%s"`, "1|2|3|4|1|2|3|4|1,3|3,4", "category"},
+		{`%d.5,"%s"`, "1|2|3|3,1|2,7", "category"},
+		{`%d,5;%s`, "1|2|3|4|1,3|3,4", "category"},
+		{`%d.5,"%s"`, "1|2|0,8|1,1|1,3|2,4", "number"},
+		{`%d.5,"%s"`, "1|2|3|4|5|0,5|1,5|2,5", "number"},
+		{`%d,5;%s`, "1|2|3|1,3|2,7", "number"},
+	} {
+		header := map[bool]string{true: "bmi,x", false: "bmi;x"}[c.format[2] == '.']
+		rows := invent(header, 200, func(row int) string { return fmt.Sprintf(c.format, 20+row%15, inTurn(c.cells)(row)) })
+		d, _, _, _, err := Together(t.Context(), []*Mapping{fileWith(t, "ward.csv", rows)}, nil)
+		require.NoError(t, err)
+
+		if got := typeOf(d.Find("x")); got != c.want {
+			t.Errorf("%+v: got a %s", c, got)
+		}
+	}
+}
+
+func TestAStudyThatHasBegunKeepsTickedBoxesAsDecimals(t *testing.T) {
+	rows := invent("bmi,x", 100, func(row int) string { return fmt.Sprintf(`25.5,"%s"`, inTurn("1,3|1|2|3|2,3")(row)) })
+	for rules, isDecimal := range map[Rules]bool{AllDigits: true, TickedBoxes: false, 0: false} {
+		d, m := parse(t, "[variable]\nx = { range = [0, 5] }", "")
+		m.Options.Rules = rules
+		read, report, err := Read([]byte(rows), m, d)
+		require.NoError(t, err)
+
+		if got := read.Columns["x"][0]; (got == 1.3) != isDecimal || (report.Err() == nil) != isDecimal {
+			t.Errorf("rules %d: got %v and the decision %v", rules, got, report.Err())
+		}
+	}
+}

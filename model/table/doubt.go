@@ -1,0 +1,102 @@
+package table
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A doubt is a finding on cells that can be read, but probably do not mean what they would be read as. It changes no value. Under
+// [Options.AsksDoubts] it is a decision, whose hint has the lines for table.toml that settle it either way. Otherwise it is not reported.
+// Fewer than minSharers cells raise none.
+
+// minToJudge is the number of values from which on a pattern in them is unlikely to be chance.
+const minToJudge = 20
+
+// doubt reports a doubt, if the reader asks about them.
+func (o *loader) doubt(f Finding) {
+	if o.mapping.Options.AsksDoubts {
+		o.report.add(f.asDoubt())
+	}
+}
+
+func (f Finding) asDoubt() Finding {
+	f.Decide, f.IsDoubt, f.isBinding = true, true, true
+	return f
+}
+
+// confirmedUnit is the entry of confirm in table.toml which says that a column has the dictionary's unit.
+const confirmedUnit = "unit"
+
+// confirmed returns the entries of confirm for a variable. A rehearsal spells its variables as their columns, and a proposal in lower case.
+func (m *Mapping) confirmed(variable string) (entries []string) {
+	for _, name := range sortedKeys(m.Confirm) {
+		if name == variable || VariableName(name) == variable {
+			texts, _ := plainTexts(m.Confirm[name]) // were checked when they were read
+			entries = append(entries, texts...)
+		}
+	}
+	return entries
+}
+
+// confirmLine returns a variable's line for table.toml with some further entries.
+func (m *Mapping) confirmLine(variable string, entries ...string) string {
+	return fmt.Sprintf("confirm.%s = %s", tomlKey(variable), tomlValues(append(m.confirmed(variable), entries...)))
+}
+
+// checkConfirmed returns an error unless all entries of a variable's confirm are numbers or confirmedUnit.
+func checkConfirmed(entries []any) error {
+	isWrong := func(entry any) bool {
+		text, _ := plainText(entry)
+		_, isNumber := parseNumber([]byte(text), '.')
+		return !isNumber && text != confirmedUnit
+	}
+	return check(!slices.ContainsFunc(entries, isWrong), `list the numbers that are real values, or "unit", as in [0, "unit"]`)
+}
+
+// recodeLine returns a variable's line for table.toml with a meaning for some further texts. The file can have only one such line.
+func (m *Mapping) recodeLine(variable string, texts []string, meaning string) string {
+	var pairs []string
+	for _, from := range sortedKeys(m.Recode[variable]) {
+		to, _ := plainText(m.Recode[variable][from]) // was checked when it was read
+		pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
+	}
+	for _, text := range texts {
+		pairs = append(pairs, tomlKey(text)+" = "+tomlText(meaning))
+	}
+	return fmt.Sprintf("recode.%s = { %s }", tomlKey(variable), strings.Join(pairs, ", "))
+}
+
+const (
+	places       = `site|cent(re|er)|hospital|hosp|clinic|facility|inst|institution|ward|region|provider|prov|cohort|strat(um|a)`
+	numberSuffix = `_?(id|no|nr|nbr|num|number|code)`
+)
+
+var (
+	numberingName = regexp.MustCompile(`(^|_)(id|code|zip|zipcode|postcode)$|^(` + places + `)$|` +
+		`(` + places + `|patient|subject|record|case|stay|encounter)` + numberSuffix + `$`)
+
+	// centreName matches a header in lower case and without punctuation.
+	centreName = regexp.MustCompile(`^(study|trial)?(site|region|country|cohort|cent(re|er)|hosp(ital)?|clinic|facility|institution|` +
+		`prov(ider)?|ward|klinik|zentrum|standort)(id|no|nr|num|number|code|name)?$`)
+)
+
+// IsNumbering reports whether a number's name says that it identifies a place or a record, and so differs between hospitals anyway.
+func (v *Variable) IsNumbering() bool { return numberingName.MatchString(PlainName(v.Name, "_")) }
+
+// MayNameCentre reports whether a header is a word for a centre or a ward.
+func MayNameCentre(header string) bool { return centreName.MatchString(PlainName(header, "")) }
+
+// NamesOnlyCentres reports whether a variable can mean nothing else, given whether most of its values do not fit the dictionary.
+func (v *Variable) NamesOnlyCentres(isMostlyInvalid bool) bool {
+	switch PlainName(v.Name, "") {
+	case "site", "region", "country", "cohort": // of a tumour, or of birth
+		return false
+	case "ward", "facility", "provider": // words may be its kinds, which all hospitals share
+		return v.Levels == nil
+	case "hosp", "hospital", "clinic", "klinik": // it may count stays, or say whether there was one
+		return isMostlyInvalid && len(v.Levels) != 2
+	}
+	return MayNameCentre(v.Name)
+}

@@ -1,0 +1,62 @@
+package table
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+)
+
+// A tolerant network fills in an input's unknown texts with the typical value. That is harmless for a few, but a frequent stage IV would
+// spoil the risk of the commonest stage.
+
+// doubtTexts turns the finding on an input's unknown texts into a doubt, and reports whether they are frequent enough for that.
+func (o *loader) doubtTexts(t *target, f *Finding) bool {
+	if !o.mapping.Options.AsksDoubts {
+		return false
+	}
+
+	// A private draft leaves out the levels that are rare at its proposer, whose own table must fit it. It does so by design, and a
+	// larger partner has more of them.
+	least, oneIn := minSharers, 10
+	if slices.Equal(o.dictionary.Missing, FixedMissing) {
+		least, oneIn = minPrivateSharers, 6
+	}
+
+	var shared []string
+	unknown, inShared := f.Rows, 0
+	for _, one := range f.unknownTexts {
+		switch {
+		case meansUnknown(one.text):
+			unknown -= one.rows
+		case one.enough() && one.rows >= least:
+			shared = append(shared, one.text)
+			inShared += one.rows
+		}
+	}
+
+	v := t.variable
+	values := unknown + len(t.column.Values) - CountValues(t.column.Values, math.IsNaN)
+	isMost := unknown >= minSharers && 2*unknown > values
+	mayBeGrades := shared != nil && ShortCodes(v.Levels) != nil // further codes beside 0, 1, 2 and 9 matter however few have them
+	isFrequent := oneIn*inShared > values
+	if !isMost && !isFrequent && !mayBeGrades || v.NamesOnlyCentres(isMost) {
+		return false
+	}
+
+	f.Hint = fmt.Sprintf(`to do without this column, write column.%s = "" in table.toml`, tomlKey(t.name))
+	if shared != nil {
+		f.Hint = fmt.Sprintf(`say in table.toml what they mean, with "" for missing: %s. Or do without the column: column.%s = ""`,
+			o.mapping.recodeLine(t.name, shared[:min(len(shared), maxDraftedLevels)], "…"), tomlKey(t.name))
+	}
+	if v.Levels != nil {
+		f.Hint += ". If they are further levels, the dictionary has to list them"
+	}
+	*f = f.asDoubt()
+	return true
+}
+
+// meansUnknown reports whether a word for a missing value cannot be a level as well, as "none" can.
+func meansUnknown(text string) bool {
+	return meansMissing(text) && !strings.EqualFold(text, "none") && !strings.EqualFold(text, "nil")
+}

@@ -1,0 +1,111 @@
+package cohort
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"consilium/model/outcome"
+	"consilium/model/table"
+)
+
+// doubtError lists decisions among which is a doubt.
+type doubtError struct{ error }
+
+// checkDecisions returns all that a person has to decide in the variables that are asked about, for all tables at once.
+func (c *Cohort) checkDecisions(files []string, reports []*table.Report, asked Asked) error {
+	used, dot := c.usedVariables(asked)
+
+	var all []error
+	var plainFile string
+	hasDoubt := false
+	for i, r := range reports {
+		if used != nil {
+			// A dot does without a variable that has no column, but not with one whose cells would be misread.
+			ofDot := slices.DeleteFunc(slices.Clone(r.Findings), func(f table.Finding) bool {
+				return !f.Decide || !f.IsDoubt && f.Rows == 0 || !slices.Contains(dot, f.Variable)
+			})
+			r.About(c.Dictionary, used, asked.Population)
+			r.Findings = append(r.Findings, ofDot...)
+		}
+		if !asked.Strict {
+			r.Overlook()
+		}
+
+		err := r.Err()
+		if err == nil {
+			continue
+		}
+		all = append(all, err)
+		hasDoubt = hasDoubt || slices.ContainsFunc(r.Findings, func(f table.Finding) bool { return f.IsDoubt })
+		if plainFile == "" && !strings.EqualFold(filepath.Ext(files[i]), ".toml") {
+			plainFile = files[i]
+		}
+	}
+
+	err := errors.Join(all...)
+	if plainFile != "" && (hasDoubt || outcome.TrainingOf(asked.Questions, nil) != nil) {
+		err = fmt.Errorf("%w.\nA rehearsal takes a table.toml in place of the table, if it also has file = %q", err, plainFile)
+	}
+	if hasDoubt {
+		return doubtError{err}
+	}
+	return err
+}
+
+// usedVariables returns the variables that the questions name, or nil for all, and the further ones for which a dot stands.
+func (c *Cohort) usedVariables(asked Asked) (used, dot []string) {
+	variableOf := func(name string) string {
+		if v := c.Dictionary.Called(name); v != nil && name != "." && name != "hospital" {
+			return v.Name
+		}
+		return name
+	}
+
+	subtracted := outcome.Subtracted(asked.Questions)
+	used = outcome.Except(asked.Variables, subtracted)
+	for i, name := range used {
+		used[i] = variableOf(name)
+	}
+	if !slices.Contains(used, ".") {
+		return used, nil
+	}
+
+	others := slices.Concat(subtracted, asked.Without, []string{asked.Split})
+	dot = outcome.Except(c.Variables(), used)
+	for _, other := range others {
+		dot = slices.DeleteFunc(dot, func(name string) bool {
+			v := c.Dictionary.Find(name)
+			return name == variableOf(strings.Trim(other, "` ")) || table.PlainName(v.Label+" "+v.Unit, "_") == table.PlainName(other, "_")
+		})
+	}
+	return used, dot
+}
+
+// checkSites returns the doubts about the parts of a table whose column names the hospitals. The whole table does not show that one of
+// them has another unit, or writes "yes" or nothing.
+func checkSites(ctx context.Context, dictionary, file string, hospitals int, about Asked) error {
+	if isTransient(file) {
+		return nil
+	}
+	dir, err := os.MkdirTemp("", "consilium-parts-*")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+
+	parts, err := SplitFile(ctx, dir, dictionary, file, hospitals, about)
+	if err != nil {
+		return nil // the rehearsal needs no files
+	}
+	about.Encoding = "" // the parts are in UTF-8
+	if _, _, err = readFiles(ctx, dictionary, parts.Mappings, about); !errors.As(err, &doubtError{}) {
+		return nil
+	}
+	return fmt.Errorf("split by %s, %w.\nSuch a line holds for all of %s, in a table.toml that is given in its place. To convert the "+
+		"values of one hospital, give each a table of its own", about.Split, err, filepath.Base(file))
+}
