@@ -283,7 +283,7 @@ func warnsOfNestedTestSets(t *testing.T, places []job.Place, files map[string][]
 		require.NoError(t, err)
 		warnings = append(warnings, j.Earlier()...)
 	}
-	if text := strings.Join(warnings, "\n"); !strings.Contains(text, `Compared with "test"`) {
+	if text := strings.Join(warnings, "\n"); !strings.Contains(text, `Compared with "train"`) {
 		t.Errorf("with another test_fraction, people read: %q", text)
 	}
 }
