@@ -1,13 +1,18 @@
 package page
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"consilium/internal/base/words"
 	"consilium/node/service"
+	"consilium/node/study"
 	"consilium/node/study/proposal"
 )
 
@@ -21,25 +26,62 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 
 	hash := r.PathValue("hash")
 	answer := r.PostFormValue("answer")
-	reason := strings.Join(strings.Fields(r.PostFormValue("reason")), " ")
-	switch {
+	reason := oneLine(r.PostFormValue("reason"))
+	switch length := utf8.RuneCountInString(reason); {
 	case answer != "yes" && answer != "no":
 		return errors.New("the page has sent neither a yes nor a no. Go back and press a button")
 	case answer == "no" && reason == "":
 		return p.askForReason(w, r, who, "Please give a reason. The other hospitals cannot mend the study without one.")
+	case answer == "no" && length > study.MaxLine:
+		return p.askForReason(w, r, who, fmt.Sprintf("Your reason has %d characters. Please shorten it to %d.", length, study.MaxLine))
 	}
 
 	// Text is the hash of the approval text that the form was shown with, which the audit record keeps as what the person has read.
 	reply := service.Reply{
 		Approve: answer == "yes", Person: who.Name, Reason: reason, Hash: hash, Text: r.PostFormValue("text"),
-		Accept: r.PostForm["accept"], Note: strings.Join(strings.Fields(r.PostFormValue("note")), " "),
+		Accept: r.PostForm["accept"], Note: oneLine(r.PostFormValue("note")),
 		Folder: strings.TrimSpace(r.PostFormValue("folder")),
 	}
-	if _, err := p.service.Answer(r.Context(), hash, reply); err != nil {
+	listed, err := p.service.Answer(r.Context(), hash, reply)
+	if late := p.describeLateDecision(r.Context(), hash, reply, listed, err); late != nil {
+		p.showMessage(w, frame{Status: http.StatusConflict, Title: "Your decision was not recorded.", Who: who},
+			messageView{Lines: late, Href: "/studies/" + hash, Link: "Back to the study"})
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	http.Redirect(w, r, "/studies/"+hash, http.StatusSeeOther)
 	return nil
+}
+
+// describeLateDecision says what has happened while a form was open, given the outcome of its reply. It returns nil if nothing has.
+func (p *Server) describeLateDecision(ctx context.Context, hash string, reply service.Reply, after *service.Listed, failure error) []string {
+	if failure != nil {
+		if l, err := p.service.Look(ctx, hash); err == nil && l.State.Closed() && (reply.Approve || l.Mine != "no") {
+			return []string{"The study has ended in the meantime.", l.Now}
+		}
+		return nil
+	}
+
+	for _, d := range after.Decisions {
+		if reply.Approve && d.Hospital == p.hospital.Name(p.hospital.Self) && d.Stage != "" && d.Stage != proposal.No && d.Person != reply.Person {
+			return []string{fmt.Sprintf("%s had already approved the study for %s.", cmp.Or(d.Person, "Somebody"), p.ownName()),
+				"That approval holds. The record has neither your name nor your file number."}
+		}
+	}
+	return nil
+}
+
+// oneLine makes one printable line of a pasted text. Invisible characters such as soft hyphens go, but joiners are part of a spelling.
+func oneLine(text string) string {
+	text = strings.Map(func(r rune) rune {
+		if unicode.IsGraphic(r) || unicode.IsSpace(r) || unicode.Is(unicode.Join_Control, r) {
+			return r
+		}
+		return -1
+	}, strings.ToValidUTF8(text, ""))
+	return strings.Join(strings.Fields(text), " ")
 }
 
 type rejectView struct {
@@ -50,6 +92,7 @@ type rejectView struct {
 	Button           string
 	Contact          contact
 	Reason, Wrong    string
+	MaxReason        int
 	Readers          string // who reads the reason
 }
 
@@ -71,6 +114,7 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 	v := rejectView{
 		ID: f.Hash, Hospital: p.ownName(), By: words.Name(f.AskedBy), Withdraw: f.Mine == "yes", Patient: f.State == proposal.Asked,
 		Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Wrong: wrong, Readers: "All hospitals read",
+		Reason: r.PostFormValue("reason"), MaxReason: study.MaxLine,
 	}
 	ends := p.endsWithoutUs(f)
 	if f.State == service.Draft {

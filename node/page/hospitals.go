@@ -166,6 +166,11 @@ func consequences(all []service.Listed, away []string, now time.Time) (lines []s
 				lines = append(lines, l.Health.Summary(now))
 			}
 			advice = adviceOn(l.Health)
+		case l.State == proposal.Asked && undecided(l, away) != nil:
+			lines = append(lines, fmt.Sprintf("“%s” waits for the decision of %s.", l.Called(), words.And(undecided(l, away))))
+			advice = "A hospital can decide only while its program runs. If it stays away, write to its technical contact."
+		case l.State == proposal.Asked && away != nil:
+			lines = append(lines, fmt.Sprintf("“%s” still awaits decisions, and will then wait for %s.", l.Called(), words.And(away)))
 		case l.State == proposal.Waiting && away != nil:
 			lines = append(lines, fmt.Sprintf("“%s” waits until its hospitals are connected.", l.Called()))
 		case l.State == proposal.Running && away != nil:
@@ -183,6 +188,16 @@ func consequences(all []service.Listed, away []string, now time.Time) (lines []s
 		lines = []string{"No study needs them now."}
 	}
 	return append(lines, advice)
+}
+
+// undecided returns those of some hospitals that have not decided on a study.
+func undecided(l service.Listed, among []string) (names []string) {
+	for _, d := range l.Decisions {
+		if name := words.Name(d.Hospital); d.Stage == "" && slices.Contains(among, name) {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func isHeldUp(l service.Listed) bool { return l.Paused != nil || l.Health.IsStalled() }

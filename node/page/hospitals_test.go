@@ -22,7 +22,7 @@ func TestHospitalsShowSinceWhenRouteAndVersion(t *testing.T) {
 
 	text, err := io.ReadAll(h.ask("/hospitals", nil, func(r *http.Request) { r.AddCookie(cookie) }).Body)
 	require.NoError(t, err)
-	wanted := []string{">since ", "<td>Direct<td>" + node.Version, `<svg class="graph"`}
+	wanted := []string{">since ", `>Direct<td data-label="Version">` + node.Version, `<svg class="graph"`}
 	for name, id := range h.pages.hospital.Status().PeerIDs {
 		wanted = append(wanted, "<code>"+id+"</code>", "<title>"+words.Name(name)+": ")
 	}

@@ -25,6 +25,7 @@ type nowView struct {
 	Running  []runningLine
 	Next     []studyLine
 	Finished []studyLine
+	Ended    []studyLine // recent studies that were rejected or stopped
 	Team     []studyLine // studies that the table does not fit yet, which the data team has to mend
 	Dear     []studyLine // studies that the privacy budget does not cover
 	Budget   string      // what is spent of it, and what remains
@@ -43,6 +44,9 @@ type runningLine struct {
 	ID, Title string
 	Progress  progress
 }
+
+// recent is how long after its proposal the start page mentions a study that did not finish.
+const recent = 30 * 24 * time.Hour
 
 // now renders the start page: studies that await a decision, that run, that are next, and that have finished this month.
 func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error {
@@ -80,6 +84,8 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 				line.Day = day(ended)
 				v.Finished = append([]studyLine{line}, v.Finished...)
 			}
+		case l.State == proposal.Over && time.Since(l.Proposed) < recent:
+			v.Ended = append([]studyLine{line}, v.Ended...)
 		case !l.State.Closed():
 			v.Next = append(v.Next, line)
 		}
@@ -132,11 +138,15 @@ func (p *Server) waiting(f *service.Shown) waitingView {
 }
 
 func (v nowView) sentence() string {
+	decision := "your decision."
+	if v.ReadOnly {
+		decision = "a decision."
+	}
 	switch n := len(v.Waiting); {
 	case n == 1:
-		return "One study waits for your decision."
+		return "One study waits for " + decision
 	case n > 1:
-		return words.Capital(words.Number(n)) + " studies wait for your decision."
+		return words.Capital(words.Number(n)) + " studies wait for " + decision
 	}
 	var running []string
 	for _, l := range v.Running {

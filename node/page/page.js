@@ -1,26 +1,70 @@
-// When something changes the page fetches itself, and what is live in it is replaced; never what has the focus.
+// When something changes, the page fetches itself and replaces its live parts. When the node falls silent, the page says so.
 "use strict";
+
+const maxSilence = 20000; // milliseconds; the node sends a sign of life every five seconds
+const retryInterval = 2000;
+const stale = document.getElementById("stale");
+
+// renew gives an element the content of another. What was unfolded stays so, and the focus stays on its link or summary.
+function renew(old, fresh) {
+  for (const { id } of old.querySelectorAll("details[id][open]")) fresh.ownerDocument.getElementById(id)?.setAttribute("open", "");
+  if (fresh.innerHTML === old.innerHTML) return;
+
+  const key = (control) => [control.closest("[id]").id, control.tagName, control.getAttribute("href")].join();
+  const focused = old.contains(document.activeElement) && key(document.activeElement);
+  old.replaceChildren(...fresh.childNodes);
+  [...old.querySelectorAll("a, button, summary")].find((control) => key(control) === focused)?.focus({ preventScroll: true });
+}
 
 async function refresh() {
   const answer = await fetch(location.href, { headers: { Accept: "text/html", "Live-Refresh": "1" } });
-  if (!answer.ok || answer.redirected) return;
+  if (answer.redirected) return location.replace(answer.url); // there is nothing left to decide, or the session has ended
+  stale.hidden = true;
+  if (!answer.ok) return;
+
   const fresh = new DOMParser().parseFromString(await answer.text(), "text/html");
   for (const old of document.querySelectorAll("[data-live]")) {
     const now = fresh.getElementById(old.id);
-    if (now && now.innerHTML !== old.innerHTML && !old.contains(document.activeElement)) old.replaceChildren(...now.childNodes);
+    if (now) renew(old, now);
   }
+  if (!fresh.querySelector("form.decide")) document.querySelector("form.decide")?.remove();
   document.title = fresh.title;
 }
 
-if (document.getElementById("nav")) {
-  let busy = false, again = false;
-  new EventSource("/live?since=" + document.getElementById("nav").dataset.version).onmessage = async () => {
-    if (busy) return void (again = true);
-    busy = true;
-    do {
-      again = false;
-      await refresh().catch(() => {}); // the node restarts; the next event tells
-    } while (again);
-    busy = false;
+let busy = false, again = false;
+async function refreshInTurn() {
+  again = true;
+  if (busy) return;
+  busy = true;
+  while (again) {
+    again = false;
+    const began = performance.now();
+    await refresh().catch(() => {}); // listen notices a node that has gone
+    await new Promise((wake) => setTimeout(wake, 3 * (performance.now() - began))); // a long record must not keep the node busy
+  }
+  busy = false;
+}
+
+function listen(since) {
+  const events = new EventSource("/live?since=" + since);
+  let silence;
+  const lose = () => {
+    clearTimeout(silence);
+    events.close();
+    stale.hidden = false;
+    setTimeout(listen, retryInterval, "");
+  };
+  const hear = () => {
+    clearTimeout(silence);
+    silence = setTimeout(lose, maxSilence);
+  };
+
+  hear();
+  events.onerror = lose;
+  events.onmessage = ({ data }) => {
+    hear();
+    if (data === "changed") refreshInTurn();
   };
 }
+
+if (stale) listen(document.getElementById("nav").dataset.version);

@@ -125,11 +125,11 @@ func (p *Server) visitor(r *http.Request) (who visitor, ok bool) {
 	return who, ok
 }
 
-// setCookie sets the session cookie. It is SameSite=Lax, so that a link in web mail arrives signed in. That is safe because no GET
-// request changes anything.
-func (p *Server) setCookie(w http.ResponseWriter, value string, seconds int) {
+// setCookie sets the session cookie, or one with a suffix. It is SameSite=Lax, so that a link in web mail arrives signed in. That is
+// safe because no GET request changes anything.
+func (p *Server) setCookie(w http.ResponseWriter, suffix, value string, seconds int) {
 	http.SetCookie(w, &http.Cookie{
-		Name: p.cookie, Value: value, Path: "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteLaxMode,
+		Name: p.cookie + suffix, Value: value, Path: "/", MaxAge: seconds, HttpOnly: true, SameSite: http.SameSiteLaxMode,
 		Secure: strings.HasPrefix(p.settings.URL, "https:"),
 	})
 }
@@ -161,7 +161,7 @@ func (p *Server) useLink(w http.ResponseWriter, r *http.Request, _ visitor) erro
 // welcome leads to the page that the person wanted to see.
 func (p *Server) welcome(w http.ResponseWriter, r *http.Request, name, cookie string) error {
 	p.service.Note(record.Event{Kind: record.Page, Person: name, Reason: "signed in"})
-	p.setCookie(w, cookie, int(sessionLifetime.Seconds()))
+	p.setCookie(w, "", cookie, int(sessionLifetime.Seconds()))
 	http.Redirect(w, r, localPath(r.PostFormValue("next")), http.StatusSeeOther)
 	return nil
 }
@@ -186,15 +186,27 @@ func formError(r *http.Request) string {
 	return ""
 }
 
+// typedName ends the name of the cookie that keeps the name of a failed sign-in. An address would take it into the browser's history.
+const typedName = "-name"
+
 func (p *Server) showSignIn(w http.ResponseWriter, r *http.Request, _ visitor) error {
-	return p.write(w, "sign-in", frame{Title: "Sign in"}, map[string]any{"Wrong": formError(r), "Next": r.URL.Query().Get("next")})
+	body := map[string]any{"Wrong": formError(r), "Next": r.URL.Query().Get("next"), "Name": ""}
+	if c, err := r.Cookie(p.cookie + typedName); err == nil && formError(r) != "" {
+		body["Name"], _ = url.QueryUnescape(c.Value) // a damaged cookie leaves the field empty
+	}
+	return p.write(w, "sign-in", frame{Title: "Sign in"}, body)
 }
 
 func (p *Server) signIn(w http.ResponseWriter, r *http.Request, _ visitor) error {
 	name := r.PostFormValue("name")
+	if _, _, isKnown := p.people.byName(name); !isKnown {
+		name = oneLine(name)
+	}
+
 	cookie, err := p.people.signIn(name, r.PostFormValue("passphrase"))
 	if err != nil {
 		p.refusals.note(p.service, "a wrong passphrase")
+		p.setCookie(w, typedName, url.QueryEscape(name), int(time.Minute.Seconds()))
 		again := url.Values{"wrong": {formErrorKey(err)}}
 		if next := r.PostFormValue("next"); next != "" {
 			again.Set("next", next)
@@ -212,7 +224,7 @@ func (p *Server) signOut(w http.ResponseWriter, r *http.Request, _ visitor) erro
 		}
 	}
 	// A negative MaxAge deletes the cookie.
-	p.setCookie(w, "", -1)
+	p.setCookie(w, "", "", -1)
 	http.Redirect(w, r, "/sign-in", http.StatusSeeOther)
 	return nil
 }

@@ -97,13 +97,15 @@ func (p *Server) Serve(ctx context.Context) error {
 	return nil
 }
 
-// Routes adds the commands about the page to the home's socket.
+// Routes adds the commands about the page to the home's socket. p is nil if the page is switched off.
 func (p *Server) Routes(all *http.ServeMux) {
 	all.HandleFunc("POST /page", func(w http.ResponseWriter, r *http.Request) {
 		var wanted Link
 		err := json.NewDecoder(http.MaxBytesReader(w, r.Body, 4<<10)).Decode(&wanted)
 		switch {
 		case err != nil:
+		case p == nil:
+			err = errors.New(`this hospital's page is switched off: remove page = "off" from config.toml, and restart the node`)
 		case wanted.Remove:
 			err = p.people.remove(wanted.Person)
 		case p.URL() == "": // the link would hand its secret to the program that has the port

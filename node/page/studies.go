@@ -1,7 +1,9 @@
 package page
 
 import (
+	"context"
 	"net/http"
+	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/node/service"
@@ -35,7 +37,7 @@ func linesOf(all []service.Listed) (lines []studyLine) {
 			Title:   l.Called(),
 			Href:    "/studies/" + l.Hash,
 			State:   l.Now,
-			Summary: l.Summary,
+			Summary: l.PlainSummary,
 			Waits:   awaitsDecision(l),
 			By:      words.Name(l.AskedBy),
 			Day:     day(l.Proposed),
@@ -51,6 +53,17 @@ func linesOf(all []service.Listed) (lines []studyLine) {
 	return lines
 }
 
+// listFor lists all studies, and asks for no decision of a person who may only read.
+func (p *Server) listFor(ctx context.Context, who visitor) ([]service.Listed, error) {
+	all, err := p.service.List(ctx)
+	for i, l := range all {
+		if who.ReadOnly && awaitsDecision(l) {
+			all[i].Now = strings.Replace(l.Now, "your decision", "a decision", 1)
+		}
+	}
+	return all, err
+}
+
 type studiesView struct {
 	Now, Earlier []studyLine
 	EarlierTitle string
@@ -58,7 +71,7 @@ type studiesView struct {
 
 // studies renders the Studies tab: those that were proposed, and then those that only the record knows.
 func (p *Server) studies(w http.ResponseWriter, r *http.Request, who visitor) error {
-	all, err := p.service.List(r.Context())
+	all, err := p.listFor(r.Context(), who)
 	if err != nil {
 		return err
 	}

@@ -214,30 +214,46 @@ func (p *Server) patients(f *service.Shown) string {
 	return text
 }
 
-// decisions returns a line for each hospital's decision. A rejection that a node made by itself counts as undecided.
+// decisions returns a line for each hospital's decision. A node's own no, which follows from others' decisions, is none. It replaces
+// the hospital's approval among the notices, so the approver's name comes from the record.
 func (p *Server) decisions(f *service.Shown) (all []saidView) {
+	approvers := map[string]string{} // by hospital
+	for _, e := range f.Provenance.Entry.History().Events {
+		if e.Kind == record.Answered && e.Answer == "yes" {
+			approvers[e.Hospital] = e.Person
+		}
+	}
+
 	for _, d := range f.Decisions {
-		name := words.Name(d.Hospital)
-		line := saidView{Text: name + " has not decided yet", Class: "open"}
-		switch {
-		case d.Stage == proposal.No && !d.Follows:
-			line = saidView{Text: name + " rejected", Class: "no"}
-			if d.Hospital == f.AskedBy {
-				line.Text = name + " stopped it"
-			} else if d.Begun {
-				line.Text = name + " withdrew"
-			}
-		case d.Stage != "" && !d.Follows:
-			line = saidView{Text: name + " approved"}
+		approver, hasApproved := approvers[d.Hospital]
+		hasApproved = hasApproved || d.HasApproved()
+		if d.Follows {
+			d.Person, d.Reason = approver, ""
+		}
+
+		line := saidView{Text: " has not decided yet", Class: "open"}
+		switch isRefusal := d.Stage == proposal.No && !d.Follows; {
+		case isRefusal && d.Hospital == f.AskedBy:
+			line = saidView{Text: " stopped it", Class: "no"}
+		case isRefusal && hasApproved:
+			line = saidView{Text: " withdrew", Class: "no"}
+		case isRefusal:
+			line = saidView{Text: " rejected", Class: "no"}
+		case hasApproved:
+			line = saidView{Text: " approved"}
+		case d.Follows || f.State.Closed():
+			line.Text = " did not decide"
 		case d.Hospital == p.hospital.Name(p.hospital.Self):
-			line.Text = name + ": you"
-		case d.Stage == "" && !d.Connected && !f.State.Closed():
+			line.Text = ": you"
+		case !d.Connected:
 			line.Text += ", and is offline"
 		}
-		if d.Person != "" && !d.Follows {
+
+		line.Text = words.Name(d.Hospital) + line.Text
+		if d.Person != "" {
 			line.Text += ": " + d.Person
 		}
-		if d.Reason != "" && !d.Follows {
+		if d.Reason != "" {
 			line.Text += fmt.Sprintf(" (“%s”)", d.Reason)
 		}
 		all = append(all, line)

@@ -152,11 +152,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 	// The page needs the service, and the service's routes need the page, so the callback reads pages only when it runs.
 	var pages *page.Server
 	s, err := service.New(h, service.Options{
-		Routes: func(all *http.ServeMux) {
-			if pages != nil {
-				pages.Routes(all)
-			}
-		},
+		Routes:   func(all *http.ServeMux) { pages.Routes(all) },
 		Together: d.Together,
 		Rounds:   d.Rounds,
 		Ready: func() {
