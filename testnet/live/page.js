@@ -3,7 +3,8 @@
 
 const minInterval = 80; // milliseconds between two versions
 const retryInterval = 1000;
-const gone = "The testnet does not answer. This is the last that was seen of it.";
+const gone = "The testnet does not answer, so this page is out of date. To resume it, repeat the command `testnet up`, and open the " +
+  "new address that it prints.";
 
 const problem = document.getElementById("problem");
 const sleep = (ms) => new Promise((wake) => setTimeout(wake, ms));
@@ -66,6 +67,7 @@ document.addEventListener("click", (event) => {
   const control = event.target.closest("button, a[href^='?']");
   if (!control || control.ariaDisabled === "true") return;
   event.preventDefault();
+  if (event.detail > 1 && control.dataset.order?.endsWith("/heal")) return; // the first click is still at work
   if (control.dataset.order) order(control);
   else select(control.dataset.select ?? control.getAttribute("href"));
 });

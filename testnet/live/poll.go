@@ -27,6 +27,7 @@ type overview struct {
 	study    *service.Listed // nil without studies
 	training *curve.Report   // its Own has each hospital alone; nil before the first round, and while nobody watches
 	result   *result         // nil until a node holds the results
+	gains    []string        // what that result brings each hospital
 }
 
 // isClosed reports whether the study of that name is known to have ended.
@@ -40,9 +41,10 @@ type poller struct {
 	state      *state
 	isWatched  func() bool // whether a browser has the page open
 
-	compared   string      // the hash of the study that comparison belongs to
-	comparison *comparison // nil if that study has none
-	result     *result     // the latest that was fetched
+	compared   string            // the hash of the study that comparison belongs to
+	comparison *comparison       // nil if that study has none
+	result     *result           // the latest that was fetched
+	gains      map[string]string // by the hospitals that have told theirs, under that result
 }
 
 func (p *poller) run(ctx context.Context) {
@@ -78,6 +80,9 @@ func (p *poller) poll(ctx context.Context) (o overview, err error) {
 		return o, nil
 	}
 
+	if o.result != nil {
+		o.gains = p.gainsOf(ctx, o.study.Hash)
+	}
 	reports, err := node.Training(ctx, o.study.Hash, 0)
 	if err != nil || len(reports) == 0 {
 		return o, err
@@ -96,6 +101,7 @@ func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study 
 		return nil
 	}
 
+	p.gains = map[string]string{}
 	p.result, _ = fetchResult(ctx, member, study) // the next poll tries again
 	if p.result != nil {
 		for _, warning := range standing.WarningsOn(p.federation, study.Name) {
@@ -103,6 +109,24 @@ func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study 
 		}
 	}
 	return p.result
+}
+
+// gainsOf says for each hospital whether joining has helped. Only its own node knows that, once it holds the results.
+func (p *poller) gainsOf(ctx context.Context, hash string) (gains []string) {
+	for _, m := range p.federation.Members() {
+		if _, known := p.gains[m.Name]; !known && m.State() == standing.Running {
+			if l, err := m.Client().Look(ctx, hash); err != nil || l.Results == "" || l.Saving {
+				continue
+			}
+			if reports, _ := m.Client().Training(ctx, hash, 0); len(reports) == 1 && !reports[0].AwaitsAlone { // else the next poll asks again
+				p.gains[m.Name] = describeGain(reports[0])
+			}
+		}
+		if gain := p.gains[m.Name]; gain != "" {
+			gains = append(gains, gain)
+		}
+	}
+	return gains
 }
 
 // byRelevance ranks a running study above an open one, and that above a closed one. Among equals the latest comes first.
@@ -192,21 +216,33 @@ func (s *state) setOverview(o overview) {
 	s.update(func() {
 		before := s.overview.study
 		now := o.study
-		if o.result != nil && o.result != s.announced { // a study that is refused can end before any poll has seen it run
+		if o.result != nil && o.result != s.printed { // a study that is refused can end before any poll has seen it run
 			s.announce(now.Name, o.result)
 		}
 		s.overview = o
 		if before == nil || now == nil || before.Hash != now.Hash {
+			s.pause = nil
 			return
 		}
 
 		switch {
 		case now.State == proposal.Over && !before.State.Closed(), now.Unwritten && !before.Unwritten:
 			s.note(warning, "The study %s has ended. %s", now.Name, now.Now)
-		case now.Paused != nil && before.Paused == nil:
+		case now.Paused != nil && s.pause == nil && !s.isStarting():
+			s.pause = now.Paused
 			s.note(warning, "%s", now.Paused)
-		case now.Paused == nil && before.Paused != nil && !now.State.Closed():
-			s.note(good, "Enough hospitals are online again, and the study resumes.")
+		case now.Paused == nil && s.pause != nil:
+			// A node also ends its pause if the round needs fewer hospitals, and another node that is asked may not have begun one.
+			online := len(s.hospitals) - s.away().Len()
+			if online > s.pause.Online && online >= s.pause.Needed && !now.State.Closed() {
+				s.note(good, "Enough hospitals are online again, and the study resumes.")
+			}
+			s.pause = nil
 		}
 	})
+}
+
+// isStarting reports whether the nodes are still finding each other, without any fault.
+func (s *state) isStarting() bool {
+	return !s.meshed && !slices.ContainsFunc(s.hospitals, func(h *hospital) bool { return h.started && h.state != standing.Running })
 }

@@ -20,6 +20,7 @@ type result struct {
 	Commands []string // that predict, one for each model
 	Another  string   // the command that tries another model on the same hospitals
 
+	gain               string // of the hospital that was asked, for the terminal
 	study              string // its hash
 	questions, refused int
 }
@@ -55,7 +56,7 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 		if len(answers) == 0 { // a program or a task has only a report of its training
 			r.Text = curve.Texts(reports)
 		} else if len(reports) == 1 {
-			r.Text += describeGain(reports[0])
+			r.gain = describeGain(reports[0])
 		}
 	}
 	folder = results.Folder(node.Home, folder)
@@ -116,11 +117,14 @@ func (r *result) ending() (predicate, tone string) {
 
 // announce logs the end of a study. The page has a card for the result, so only the terminal gets it here.
 func (s *state) announce(name string, r *result) {
-	s.announced = r
-	predicate, tone := r.ending()
-	s.note(tone, "The study %s %s", name, predicate)
+	s.printed = r
+	if s.announced != r.study { // a resumed testnet has logged it before
+		s.announced = r.study
+		predicate, tone := r.ending()
+		s.note(tone, "The study %s %s", name, predicate)
+	}
 
-	text := "Its result:\n\n" + r.Text + "\n"
+	text := "Its result:\n\n" + strings.TrimSpace(r.Text+"\n\n"+r.gain) + "\n"
 	if r.Commands != nil {
 		text += "\nTo predict for the patients in new.csv:\n\n  " + strings.Join(r.Commands, "\n  ") + "\n"
 	}

@@ -21,7 +21,7 @@ func TestTheEndOfAStudyIsShownOnceWithItsResult(t *testing.T) {
 		{[]answer{model("Risk"), model("Stay"), refused}, "has ended, with 1 of 3 questions unanswered.", "PREDICT --title Stay"},
 		{[]answer{refused}, "has ended without an answer.", ""},
 	} {
-		r := &result{Text: "The figures.", Another: "PROPOSE"}
+		r := &result{Text: "The figures.", Another: "PROPOSE", study: "2"}
 		r.addAnswers(c.answers, "PREDICT")
 
 		// No poll has seen this study run, and the second asks a node that has no result yet.

@@ -23,6 +23,8 @@ type round struct {
 	holders protocol.Set        // the hospitals that have finished the round
 	report  *rounds.RoundReport // of the first of them
 	struck  protocol.Set        // the hospitals that dropped out while it ran
+
+	isRestored bool // from an earlier run of the testnet, whose posts the nodes repeat
 }
 
 // post is a message of a hospital.

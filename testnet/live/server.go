@@ -11,6 +11,7 @@ import (
 	"html/template"
 	"net"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -47,6 +48,8 @@ type server struct {
 	console    *standing.Console
 	state      *state
 
+	saving sync.Mutex
+
 	secret     string
 	hosts      []string
 	lastViewed atomic.Int64 // Unix time of a browser's latest request
@@ -76,6 +79,7 @@ func Serve(f *standing.Federation, tell func(sentence string)) (url string, stop
 		secret:     strings.ToLower(rand.Text()),
 		hosts:      []string{"127.0.0.1:" + port, "localhost:" + port},
 	}
+	s.console.Resume(s.state.restore(filepath.Join(f.Dir, savedFile)))
 	s.console.Observe(s.state.observe)
 
 	ctx, cancel := context.WithCancel(context.Background())
@@ -83,13 +87,38 @@ func Serve(f *standing.Federation, tell func(sentence string)) (url string, stop
 	var tasks sync.WaitGroup
 	tasks.Go(func() { _ = web.Serve(listener) }) // it returns when stop closes it
 	tasks.Go(func() { (&poller{federation: f, state: s.state, isWatched: s.isWatched}).run(ctx) })
+	tasks.Go(func() { s.keepSaved(ctx) })
 
 	return "http://" + s.hosts[0] + "/" + s.secret + "/", func() {
 		s.console.Observe(nil)
 		cancel()
 		_ = web.Close()
 		tasks.Wait()
+		s.save()
 	}, nil
+}
+
+// saveInterval bounds what the page forgets if the testnet is killed.
+const saveInterval = 10 * time.Second
+
+func (s *server) keepSaved(ctx context.Context) {
+	for version := 0; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(saveInterval):
+		}
+		if now := s.controls().version; now != version {
+			version = now
+			s.save()
+		}
+	}
+}
+
+func (s *server) save() {
+	s.saving.Lock()
+	defer s.saving.Unlock()
+	_ = s.state.save(filepath.Join(s.federation.Dir, savedFile), s.console.Hold()) // a full disk must not end the testnet, and its nodes warn
 }
 
 func (s *server) isWatched() bool { return time.Since(time.Unix(s.lastViewed.Load(), 0)) < watchedFor }
@@ -110,7 +139,10 @@ func (s *server) handler() http.Handler {
 		// A restart must not be cut short because the browser has gone.
 		return s.console.Heal(context.WithoutCancel(r.Context()), r.PathValue("name"))
 	}))
-	routes.HandleFunc("POST /pace/{pace}", order(func(r *http.Request) error { return s.console.SetPace(standing.Pace(r.PathValue("pace"))) }))
+	routes.HandleFunc("POST /pace/{pace}", order(func(r *http.Request) error {
+		defer s.save()
+		return s.console.SetPace(standing.Pace(r.PathValue("pace")))
+	}))
 	routes.HandleFunc("POST /step", order(func(*http.Request) error { s.console.Step(); return nil }))
 	admitted := http.NewCrossOriginProtection().Handler(http.StripPrefix("/"+s.secret, routes))
 
@@ -148,6 +180,13 @@ func (s *server) strike(r *http.Request) error {
 	target, err := s.federation.Find(r.PathValue("name"))
 	if err != nil {
 		return err
+	}
+
+	s.state.mu.Lock()
+	hasEnded := s.state.hasEnded()
+	s.state.mu.Unlock()
+	if hasEnded && r.URL.Query().Get("before") != "" {
+		return errors.New("the study has ended, so a fault has no round to wait for: choose “At once”")
 	}
 
 	names := []string{target.Name}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/node/health"
 	"consilium/node/trainer"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
@@ -39,7 +40,9 @@ type state struct {
 	lastPost int
 
 	overview  overview
-	announced *result // the latest whose study's end is in the log
+	announced string        // the hash of the latest study whose result is in the log
+	printed   *result       // the latest that the terminal has got
+	pause     *health.Pause // the one in the log, until it ends
 	log       []entry
 }
 
@@ -238,10 +241,7 @@ func (s *state) record(h *hospital, study rig.Study, o rig.Observation) {
 		r.agreed = r.agreed.Or(o.Entered.Certified)
 	case o.Posted != nil && (r.report == nil || r == s.latest()):
 		// What a returning node posts for a round that the others have left reaches nobody.
-		if len(r.posts[h.party]) < maxPosts {
-			s.lastPost++
-			r.posts[h.party] = append(r.posts[h.party], &post{Post: *o.Posted, id: s.lastPost, from: h.party, round: r})
-		}
+		s.addPost(r, h.party, *o.Posted)
 	case o.Finished != nil:
 		h.phase = protocol.Done
 		r.holders.Add(h.party)
@@ -252,6 +252,18 @@ func (s *state) record(h *hospital, study rig.Study, o rig.Observation) {
 		}
 	}
 }
+
+func (s *state) addPost(r *round, from protocol.Party, p rig.Post) {
+	isRepeated := func(earlier *post) bool { return earlier.Slot == p.Slot && earlier.To == p.To }
+	if len(r.posts[from]) >= maxPosts || r.isRestored && slices.ContainsFunc(r.posts[from], isRepeated) {
+		return
+	}
+	s.lastPost++
+	r.posts[from] = append(r.posts[from], &post{Post: p, id: s.lastPost, from: from, round: r})
+}
+
+// hasEnded reports whether the study that matters now has ended.
+func (s *state) hasEnded() bool { return s.overview.study != nil && s.overview.study.State.Closed() }
 
 // begin adds a round that no node has begun before.
 func (s *state) begin(study rig.Study, number uint64, start rig.RoundStart) {

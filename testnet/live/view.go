@@ -75,6 +75,8 @@ type view struct {
 	Idle        string // stands in place of a round
 	Training    *trainingView
 	Result      *result
+	Gains       []string
+	HasEnded    bool
 	Log         []entry
 }
 
@@ -108,6 +110,8 @@ func (s *state) view(chosen selection, c controls) (view, error) {
 		Hospital: s.hospitalView(selected, c),
 		Idle:     s.idleText(),
 		Result:   s.overview.result,
+		Gains:    s.overview.gains,
+		HasEnded: s.hasEnded(),
 		Log:      slices.Clone(s.log),
 	}
 	v.Headline, v.Tone = s.headline()
@@ -252,7 +256,7 @@ func (s *state) hospitalView(h *hospital, c controls) hospitalView {
 		v.Heal = "Withdraw the fault"
 		v.Aimed = fmt.Sprintf("%s: before phase %s.", words.Capital(aim.Kind), aim.Phase)
 	}
-	if r := s.latest(); r != nil {
+	if r := s.latest(); r != nil && !s.hasEnded() {
 		for _, column := range columns[r.method()] {
 			if column.aim != "" {
 				v.Aims = append(v.Aims, choice{Value: column.phase.String(), Label: column.aim})

@@ -118,8 +118,12 @@ func (s *state) roundView(r *round, chosen selection, selected *hospital, shown 
 	}
 
 	for _, h := range s.hospitals {
-		v.Rows = append(v.Rows, s.rowView(r, h, chosen, shown))
-		v.Rows[len(v.Rows)-1].Selected = h == selected
+		row := s.rowView(r, h, chosen, shown)
+		row.Selected = h == selected
+		if aim, isAimed := c.aims[h.key]; isAimed && r == s.latest() {
+			row.State, row.Condition = aim.Kind+" armed", htmlpage.Impaired
+		}
+		v.Rows = append(v.Rows, row)
 	}
 	for i, column := range columns[r.method()] {
 		head := columnView{Head: column.head, Means: column.means, Phase: column.phase.String(), IsMain: column.isMain}
@@ -157,6 +161,14 @@ func (s *state) rowView(r *round, h *hospital, chosen selection, shown *post) ro
 	row := rowView{
 		Key: h.key, Name: h.name, State: s.activity(h), Href: chosen.withHospital(h), Condition: h.condition(),
 		CanHeal: h.state != standing.Running, InSet: r.agreed.Has(h.party), LeftOut: r.agreed.Len() > 0 && !r.agreed.Has(h.party),
+	}
+	if r != s.latest() { // its present state says nothing of an earlier round
+		row.State, row.Condition, row.CanHeal = "", htmlpage.Online, false
+		if r.struck.Has(h.party) {
+			row.State, row.Condition = "dropped out", htmlpage.Offline
+		} else if row.LeftOut {
+			row.State, row.Condition = "not in the sum", htmlpage.Impaired
+		}
 	}
 
 	for _, column := range columns[r.method()] {

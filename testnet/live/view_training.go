@@ -78,9 +78,9 @@ func (v *trainingView) describe(r curve.Report) {
 		}
 		since = p.Round
 	}
-	v.Verdict = leader + " alone is ahead of the joint model."
+	v.Verdict = "By the loss on all hospitals' test patients, " + leader + " alone is ahead of the joint model."
 	if since >= 0 {
-		v.Verdict = fmt.Sprintf("The joint model has led since round %d.", max(since, 1))
+		v.Verdict = fmt.Sprintf("By the loss on all hospitals' test patients, the joint model has led since round %d.", max(since, 1))
 	}
 }
 

@@ -91,6 +91,27 @@ func (c *Console) Pace() (pace Pace, next Gate, waiting bool) {
 	return c.pacer.pace(), next, waiting
 }
 
+// Hold is the pace that somebody has chosen, and how far the nodes have been let through.
+type Hold struct {
+	Pace   Pace // empty if nobody has
+	Study  rig.Study
+	Opened *Gate // nil before the first
+}
+
+// Hold returns what [Console.Resume] takes.
+func (c *Console) Hold() Hold {
+	c.pacer.mu.Lock()
+	defer c.pacer.mu.Unlock()
+	return Hold{c.pacer.chosen, c.pacer.study, c.pacer.opened}
+}
+
+// Resume holds the nodes where an earlier run of the testnet did. Call it before they start.
+func (c *Console) Resume(h Hold) {
+	if slices.Contains(Paces, h.Pace) {
+		c.pacer.update(func() { c.pacer.chosen, c.pacer.study, c.pacer.opened = h.Pace, h.Study, h.Opened })
+	}
+}
+
 // Strike injects a fault at the first of the named hospitals; a partition has the others on its side. If phase is not empty, the
 // fault waits until the hospital is about to enter that phase while no other is past it; for phase Open, also until its update is in
 // the agreed set.
@@ -129,10 +150,13 @@ func (c *Console) Aimed(hospital string) (aim Aim, found bool) {
 	return aim, found
 }
 
-// Heal withdraws the fault that waits for a hospital, or else ends the one that it has.
+// Heal withdraws the fault that waits for a hospital, or else ends the one that it has, if any.
 func (c *Console) Heal(ctx context.Context, hospital string) error {
 	if _, found := c.takeAim(hospital, func(Aim) bool { return true }); found {
 		c.emit(Event{})
+		return nil
+	}
+	if r, err := c.federation.Find(hospital); err == nil && r.State() == Running { // as after a double click
 		return nil
 	}
 	return c.federation.execute(ctx, hospital, "heal", "")
