@@ -304,8 +304,9 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		learner.Private = w.private
 		f.Learner = learner
 		if w.Questions.IsAdaptive() {
-			learner.HoldBack()
-			f.Warnings = append(f.Warnings, "The runs hold back a third of the patients to score the model. The study itself learns from all.")
+			learner.HoldBack(w.exactNetwork())
+			f.Warnings = append(f.Warnings, "The runs hold back a third of the patients to score the model. The study itself learns from all. "+
+				"Training alone and pooled training have no noise.")
 		}
 	case *programTraining:
 		f.Warnings = append(f.Warnings, w.plan.Warnings()...)

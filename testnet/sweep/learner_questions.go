@@ -24,6 +24,7 @@ type Questions struct {
 	ask      analysis.Together
 	tables   []*table.Table
 	heldBack []*table.Table  // see HoldBack
+	exact    *Questions      // likewise; nil if there is none
 	network  int             // its index among the questions, or −1
 	scores   map[int]*Scores // by round of training
 }
@@ -40,7 +41,13 @@ func NewQuestions(ask analysis.Together, tables []*table.Table) *Questions {
 }
 
 // HoldBack takes the test patients out of the tables, and scores on them a network with adaptive = TRUE, which trains on all that it gets.
-func (q *Questions) HoldBack() { q.tables, q.heldBack = reference.Split(q.tables) }
+// exact, which may be nil, is the same network without noise, and gives the baselines.
+func (q *Questions) HoldBack(exact analysis.Together) {
+	if exact != nil {
+		q.exact = NewQuestions(exact, q.tables)
+	}
+	q.tables, q.heldBack = reference.Split(q.tables)
+}
 
 // Work returns a hospital's part in the questions.
 func (q *Questions) Work(p protocol.Party) rounds.Work {
@@ -132,8 +139,11 @@ func (q *Questions) Result(state []byte) (*Scores, error) {
 }
 
 // Baselines trains the network on all tables, and on each alone. Each training chooses its model on its own test patients.
-// A private network has none, since its noise is sized for the federation.
+// The noise of a private network is sized for the federation, so its baselines are those of the exact one, if it has one.
 func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
+	if q.exact != nil {
+		return q.exact.Baselines(ctx)
+	}
 	if q.network < 0 || q.Private != nil {
 		return nil, nil
 	}

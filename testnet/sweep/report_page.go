@@ -3,10 +3,14 @@ package sweep
 import (
 	"bytes"
 	_ "embed"
+	"fmt"
 	"html/template"
+	"strings"
 	"sync"
 
 	"consilium/internal/base/htmlpage"
+	"consilium/model/nnetcall"
+	"consilium/node/study"
 )
 
 //go:embed report.html.tmpl
@@ -16,7 +20,9 @@ var pageTemplate = sync.OnceValue(func() *template.Template { return htmlpage.St
 
 // pageView is what the template shows.
 type pageView struct {
+	Subject      string
 	Conclusion   []string
+	Alone        string
 	Introduction string
 	Summary      htmlpage.Table
 	Durations    htmlpage.Table
@@ -27,9 +33,36 @@ type pageView struct {
 	Compares     bool // whether the figures have a line for each of several variants
 }
 
+// describeSubject says what a study trains or asks, for a reader who has not seen the command.
+func describeSubject(s *study.Study) string {
+	switch {
+	case s.ModelTask() != nil:
+		return fmt.Sprintf("The hospitals train a model of the task %s.", s.ModelTask().Name)
+	case !s.Asks():
+		return fmt.Sprintf("The hospitals train the program of the study %s.", s.Called())
+	}
+
+	var sentences []string
+	for _, q := range s.Questions() {
+		call, isNetwork := nnetcall.Read(q.Text)
+		model := "a regression"
+		if call.Has("hidden") {
+			model = "a neural network"
+		}
+		if isNetwork {
+			sentences = append(sentences, fmt.Sprintf("The hospitals train %s to predict %s. The first run's call is `%s`.", model, call.Outcome, q.Text))
+		} else {
+			sentences = append(sentences, fmt.Sprintf("The hospitals ask `%s`.", q.Text))
+		}
+	}
+	return strings.Join(sentences, " ")
+}
+
 func (r *Report) page(sections []section) ([]byte, error) {
 	view := pageView{Sections: sections, Compares: r.compares()}
 	if len(r.runs) > 0 {
+		view.Subject = r.runs[0].Setting.Subject
+		view.Alone = r.describeAlone()
 		view.Conclusion = r.conclusion()
 		view.Introduction = r.introduction()
 		view.Summary = r.summary()

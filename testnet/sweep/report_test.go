@@ -58,3 +58,20 @@ func TestAWrappedNetworkIsSeededExceptInARunOfAnEarlierRelease(t *testing.T) {
 		t.Errorf("got %v, want %v", got, typed)
 	}
 }
+
+func TestThePageStandsAlone(t *testing.T) {
+	var runs []*Run
+	for seed, sizes := range []string{"The hospitals have 30 and 70 patients.", "The hospitals have 50 and 50 patients."} {
+		run := finished(t, synthetic(t, 4, 1, "rounds = 1\n"))
+		run.Seed = uint64(seed + 1)
+		run.Setting.Warnings = []string{"The table has 100 rows.", sizes}
+		runs = append(runs, run)
+	}
+
+	page, err := (&Report{runs: runs}).page(nil)
+	for _, want := range []string{"train a model of the task synthetic", "<p>The table has", "With seed 1 only: The hospitals have 30"} {
+		if err != nil || !strings.Contains(string(page), want) {
+			t.Errorf("want %q, got the error %v and\n%s", want, err, page)
+		}
+	}
+}

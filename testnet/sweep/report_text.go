@@ -294,7 +294,7 @@ func (r *Report) notes() (notes []string) {
 	for _, setting := range r.settings() {
 		for _, warning := range setting.Warnings {
 			if warning != trainer.SameExamples { // the conclusion begins with it
-				notes = words.Add(notes, warning)
+				notes = words.Add(notes, r.qualifyBySeed(warning))
 			}
 		}
 	}
@@ -327,6 +327,18 @@ func (r *Report) notes() (notes []string) {
 		return append(notes, leftOutOnNodes)
 	}
 	return append(notes, leftOut)
+}
+
+// qualifyBySeed names the first seed before one of its warnings, if other seeds have others in its place, as when they split a table.
+func (r *Report) qualifyBySeed(warning string) string {
+	first := r.runs[0]
+	isNew := func(other string) bool { return !slices.Contains(first.Setting.Warnings, other) }
+	for _, run := range r.of(first.choice).runs {
+		if !isNew(warning) && !slices.Contains(run.Setting.Warnings, warning) && slices.ContainsFunc(run.Setting.Warnings, isNew) {
+			return fmt.Sprintf("With seed %d only: %s", first.Seed, warning)
+		}
+	}
+	return warning
 }
 
 // stragglerNotes names the hospitals that some run has left out of most sums although they were online for nearly as long as it

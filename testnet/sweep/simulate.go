@@ -66,6 +66,7 @@ type Attendance struct {
 
 // Setting holds what a report says about the federation of a run.
 type Setting struct {
+	Subject     string   `json:"subject,omitempty"` // what is trained or asked
 	Scheme      string   `json:"scheme"`
 	Tolerated   int      `json:"tolerated"` // hospitals that may be offline in the least demanding round
 	NeedsAll    bool     `json:"needs_all"` // in some round
@@ -363,6 +364,7 @@ func (s *simulation) setting() Setting {
 	t := s.Thresholds
 	most := t.Parties - t.SmallestSet()
 	setting := Setting{
+		Subject:       describeSubject(s.Study),
 		Scheme:        s.Study.Scheme,
 		Assumptions:   s.Assumptions(s.run.trainingRounds() > 0),
 		Warnings:      s.Warnings,
