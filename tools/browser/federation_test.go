@@ -21,6 +21,7 @@ type federation struct {
 	program string
 	dir     string
 	output  string // the file with what `testnet up` has printed
+	stop    func() // presses Ctrl-C there, and waits
 }
 
 // program is the hospital-node that all tests share.
@@ -57,7 +58,16 @@ func start(t *testing.T, more ...string) *federation {
 	if out, err := build(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	f := &federation{t, program, filepath.Join(t.TempDir(), "testnet"), filepath.Join(t.TempDir(), "output")}
+	f := &federation{t: t, program: program, dir: filepath.Join(t.TempDir(), "testnet")}
+	f.launch(more...)
+	return f
+}
+
+// launch runs `testnet up`, which resumes a testnet that was stopped.
+func (f *federation) launch(more ...string) {
+	t := f.t
+	t.Helper()
+	f.output = filepath.Join(t.TempDir(), "output")
 	output, err := os.Create(f.output)
 	if err != nil {
 		t.Fatal(err)
@@ -80,15 +90,18 @@ func start(t *testing.T, more ...string) *federation {
 	if err := <-started; err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
+	stop := sync.OnceFunc(func() {
 		_ = run.Process.Signal(os.Interrupt)
 		<-ended
+	})
+	f.stop = stop
+	t.Cleanup(func() {
+		stop()
 		if t.Failed() {
-			said, _ := os.ReadFile(f.output)
+			said, _ := os.ReadFile(output.Name())
 			t.Logf("the testnet said:\n%s", said)
 		}
 	})
-	return f
 }
 
 func (f *federation) home(name string) string { return filepath.Join(f.dir, name) }

@@ -271,3 +271,31 @@ func (p livePage) look(name string) {
 		return err
 	}))
 }
+
+// TestAStoppedTestnetResumes presses Ctrl-C while the nodes are held, and again after the study has finished.
+func TestAStoppedTestnetResumes(t *testing.T) {
+	t.Parallel()
+	flags := []string{"--model", "mlp", "--scheme", "masked", "--hospitals", "6", "--rounds", "4"}
+	p := watch(t, open(t), flags[2:]...)
+	resume := func() {
+		p.stop()
+		p.do("reads the way back", says("repeat the command `testnet up`"))
+		p.launch(flags...)
+		p.do("opens the new address", chromedp.Navigate(p.printed(`http://\S+`)), says("The testnet was resumed."))
+	}
+
+	const where = `document.querySelector(".round").dataset.round + document.querySelector("th.next")?.title`
+	var held string
+	p.do("holds the nodes", setPace("step"),
+		stepUntil(has(".round:not([data-round='0']) th.next[title^='Phase mask']")), chromedp.Evaluate(where, &held))
+	resume()
+	p.do("finds the same hold", holds(has("[data-order='pace/step'][aria-pressed=true]"), ""), holds(fmt.Sprintf("%s === %q", where, held), ""),
+		says("runs, with the scheme masked"), holds(has("[aria-label='Earlier round'][aria-disabled=false]"), ""))
+	p.look("resumed")
+
+	p.do("lets it finish", press("pace/full"), says("The study has finished."))
+	resume()
+	p.do("finds its rounds, and each gain", holds(has(".round[data-round]"), ""), holds(has(".gains li:nth-child(6)"), ""),
+		holds("!"+textIncludes("online again"), ""))
+	look(t, p.browser, "testnet-result", "")
+}
