@@ -237,7 +237,7 @@ func TestProportionalHazardsOfASpline(t *testing.T) {
 func TestCoxModelThatDiverges(t *testing.T) {
 	d, tables := codedWard(t)
 	for _, options := range []string{"", ", robust = TRUE"} {
-		text := "coxph(Surv(days, died) ~ log(days) + age + strata(hospital)" + options + ")"
+		text := "coxph(Surv(days + 0 * age, died) ~ log(days) + age + strata(hospital)" + options + ")" // a plain time would be refused
 		if a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]; !strings.Contains(a.Refused, "does not converge") {
 			t.Errorf("%s: %q, %+v", text, a.Refused, a.Terms)
 		}

@@ -102,7 +102,7 @@ func TestSearchCountsNoDescribedPatient(t *testing.T) {
 		"survfit(Surv(pmin(age, 45), died) ~ 1, subset = hiv == 1)":               false,
 		"survfit(Surv(100 - pmax(100 - age, 55), died) ~ 1, subset = hiv == 1)":   false,
 		"survfit(Surv(age, died) ~ 1, subset = hiv == 1 & (age < 29 | age > 70))": false,
-		"coxph(Surv(age, died) ~ sqrt((age - 35)^2 - 40), subset = hiv == 1)":     false,
+		"coxph(Surv(age+0*days, died) ~ sqrt((age-35)^2-40), subset = hiv == 1)":  false,
 		"coxph(Surv(pmin(age, 45), died) ~ I(days + sqrt(hiv - 0.5)))":            false,
 		"survfit(Surv(pmin(days, 365), died) ~ 1)":                                true,
 		"survfit(Surv(days/365.25, died) ~ 1, subset = hiv == 1)":                 true,
