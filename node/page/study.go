@@ -12,7 +12,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/curve"
-	"consilium/model/plain"
 	"consilium/node/health"
 	"consilium/node/record"
 	"consilium/node/service"
@@ -27,11 +26,10 @@ type studyView struct {
 	Purpose, LegalBasis string
 	Text                string // SHA-256 of the approval text, which the record keeps with the decision
 	Contact             contact
-	Brief, Synopsis     study.Brief
-	Protection          []string
-	Risks               [][]string // each with its remedies
-	Items               string
-	Patients            string
+	Brief               study.Brief
+	Facts               []study.Fact // of the first screen
+	Risks               [][]string   // each with its remedies
+	Details             []study.Fact // on these risks
 	Provenance          catalogue.Provenance
 	Misfits             []string // what the data team has to do first
 	OverBudget          string   // why the privacy budget does not cover the study, or empty
@@ -39,8 +37,6 @@ type studyView struct {
 	Reveals             []revealed
 	Consents            []service.Consent // other than Reveals
 	Earlier             []earlier
-	EarlierNote         string
-	Compared            bool // the comparison with earlier studies is shown, as it is until the study starts
 	Documents           []documentView
 	Decisions           []saidView
 	State, Results      string
@@ -120,16 +116,18 @@ func (p *Server) view(f *service.Shown) studyView {
 	own := p.ownName()
 	v := studyView{
 		ID: f.Hash, Hospital: own, By: words.Name(f.AskedBy), Purpose: f.Purpose, LegalBasis: strings.TrimSuffix(f.Spec.LegalBasis, "."),
-		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Spec.Brief(f.Provenance.Entry.Members()),
+		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Brief, Risks: f.Synopsis.Risks,
 		Weigh: p.weigh(f), State: f.Now, Misfits: misfitsOf(f), OverBudget: f.OverBudget, Provenance: f.Provenance,
 	}
-	v.addSynopsis(f)
-
-	if f.All > 0 {
-		v.Patients = p.patients(f)
+	for _, line := range f.Short {
+		if !slices.Contains(weighed, line.Title) && !slices.Contains(shownApart, line.Title) {
+			v.Facts = append(v.Facts, factOf(line))
+		}
 	}
-	if f.Spec.Helps(p.hospital.Name(p.hospital.Self)) {
-		v.Patients = "None."
+	for _, line := range f.Lines {
+		if slices.Contains([]string{"Leaves", "Others see", "Possible", "Noise"}, line.Title) {
+			v.Details = append(v.Details, factOf(line))
+		}
 	}
 
 	for _, d := range f.Documents {
@@ -162,56 +160,20 @@ func (p *Server) view(f *service.Shown) studyView {
 			words.Number(len(f.Decisions)))
 	}
 
-	v.Earlier, v.EarlierNote = earlierStudies(f)
-	if !f.State.Closed() && f.State != proposal.Running {
-		v.Compared = true
-	}
+	v.Earlier = earlierStudies(f)
 	if f.Results != "" && (f.State == proposal.Finished || f.StoppedAfter > 0) {
 		v.Results = "/studies/" + f.Hash + "/results"
 	}
 	return v
 }
 
-// addSynopsis fills in what the page shows of a study's brief before any disclosure is opened.
-func (v *studyView) addSynopsis(f *service.Shown) {
-	v.Synopsis = f.Spec.Synopsis(f.Provenance.Entry.Members(), v.By)
-	v.Protection = strings.Split(v.Synopsis.Leaves, "\n")
-	for _, risk := range v.Synopsis.Possible {
-		v.Risks = append(v.Risks, strings.Split(risk, "\n"))
-	}
-
-	// Cautions and warnings stand with the other points to weigh. What each sum holds is for a statistician, behind a disclosure.
-	v.Synopsis.Exact = slices.DeleteFunc(v.Synopsis.Exact, func(fact study.Fact) bool {
-		isPoint := fact.Name == "Caution" || fact.Name == "Warning"
-		if isPoint {
-			v.Weigh = append(v.Weigh, strings.Join(fact.Lines, " "))
-		}
-		return isPoint || fact.Name == "Shown to all"
-	})
-
-	switch n := len(v.Synopsis.Items); {
-	case n > 0 && n == len(v.Brief.Items):
-		v.Items = fmt.Sprintf("It uses %s %s for each patient: %s.", words.Number(n), words.Plural(n, "item"), words.And(v.Brief.Items))
-	case n > 0:
-		v.Items = fmt.Sprintf("It also uses %s.", words.And(v.Synopsis.Items))
-	}
+// shownApart has the lines of `study show` for which the page has a place of their own. It renders all others as they are.
+var shownApart = []string{
+	"Cannot run", "Question", "Contact", "Legal basis", "Documents", "Table", "Your folder", "Reveals", "Shown to all", "Risks", "Decisions",
 }
 
-// patients writes "310 of 311. Length of stay is missing for 1."
-func (p *Server) patients(f *service.Shown) string {
-	text := fmt.Sprintf("%s of %s.", words.Thousands(f.Used), words.Count(f.All, "patient"))
-	if f.Used == f.All {
-		text = words.Capital(fmt.Sprintf("all %s.", words.Count(f.All, "patient")))
-	}
-	// AllPatients is set only if some patients have several rows. Used and All then count rows.
-	if f.AllPatients > 0 {
-		text = words.SomeRowsOf(f.Used, f.UsedPatients, f.All, f.AllPatients) + "."
-	}
-	for _, m := range f.Missing {
-		text += fmt.Sprintf(" %s is missing for %s.", words.Capital(plain.Label(m.Variable, f.Spec.Variables())),
-			words.Thousands(m.Rows))
-	}
-	return text
+func factOf(line service.Line) study.Fact {
+	return study.Fact{Name: line.Title, Lines: strings.Split(line.Text, "\n")}
 }
 
 // decisions returns a line for each hospital's decision. A node's own no, which follows from others' decisions, is none. It replaces

@@ -8,6 +8,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/identity"
 	"consilium/node/nodetest"
+	"consilium/node/service"
 	"consilium/node/study/proposal"
 	"consilium/protocol/protocoltest"
 )
@@ -40,8 +41,8 @@ func TestApproversAreWarnedOfATestKey(t *testing.T) {
 				t.Errorf("%d bits: want the protection of a test key (%t) in:\n%s", bits, want, shown.Text)
 			}
 
-			shown.Implausible = []string{"Age is replaced."}
-			if points := h.pages.weigh(shown); points[0] != shown.Implausible[0] {
+			shown.Short = slices.Insert(shown.Short, 0, service.Line{Title: "Your table", Text: "Age is replaced."})
+			if points := h.pages.weigh(shown); points[0] != "Age is replaced." {
 				t.Errorf("%d bits: want the replaced input first, got %q", bits, points)
 			}
 		}

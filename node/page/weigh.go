@@ -11,31 +11,24 @@ import (
 	"consilium/node/memory"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
-	"consilium/protocol"
 )
+
+// weighed has the lines of `study show` that need an approver's judgement.
+var weighed = []string{"Your table", "Warning", "No table", "Limits", "Asked before", "Caution"}
 
 // weigh returns the risks that need an approver's judgement, each with what can be done about it.
 func (p *Server) weigh(f *service.Shown) (points []string) {
-	// A wrong column comes first, as in `study show`, since it need not block the approval.
-	if f.Implausible != nil {
-		points = append(points, strings.Join(f.Implausible, " "))
+	for _, line := range f.Short {
+		if slices.Contains(weighed, line.Title) {
+			points = append(points, strings.ReplaceAll(line.Text, "\n", " "))
+		}
 	}
-
-	by := words.Name(f.AskedBy)
-	if f.Spec.Scheme == protocol.SchemePaillier && f.Provenance.Entry.Roster.HasTestKey() {
-		points = append(points, fmt.Sprintf("The encryption key is a test key and protects nothing. Every member could read %s's own "+
-			"numbers. For real patients, ask your IT team for a new key first.", p.ownName()))
-	}
-
 	if f.Provenance.Stale != "" {
 		points = append(points, f.Provenance.Stale)
 	}
-	if f.Repeats != nil {
-		points = append(points, strings.Join(f.Repeats, " "))
-	}
 	if f.Spec.SharesRecords() && !f.Spec.Helps(p.hospital.Name(p.hospital.Self)) {
 		points = append(points, fmt.Sprintf("Your patients' records leave %s, split into secret shares. One hospital alone cannot "+
-			"read them. You can ask %s for a study that needs only totals.", p.ownName(), by))
+			"read them. You can ask %s for a study that needs only totals.", p.ownName(), words.Name(f.AskedBy)))
 	}
 	return points
 }
@@ -56,8 +49,8 @@ func (p *Server) revealed(c service.Consent) revealed {
 	return r
 }
 
-// earlierStudies returns studies of the same patients. The note says that some are not known, or else that there are none.
-func earlierStudies(f *service.Shown) (all []earlier, note string) {
+// earlierStudies compares the patients of an exact study with those of earlier ones. Studies with noise are not compared.
+func earlierStudies(f *service.Shown) (all []earlier) {
 	bySpec := map[string]*catalogue.Entry{} // the memory of patients knows a study by the hash that its rounds sign
 	for _, e := range f.Provenance.Entry.Catalogue.Entries {
 		bySpec[e.Study.Hash.String()] = e
@@ -85,11 +78,7 @@ func earlierStudies(f *service.Shown) (all []earlier, note string) {
 		}
 		all = append(all, line)
 	}
-
-	if len(all) > 0 {
-		return all, f.Unknown
-	}
-	return nil, cmp.Or(f.Unknown, "This record lists no earlier study of the same patients.")
+	return all
 }
 
 // sameItems returns the variables among items that the study's questions use, too.

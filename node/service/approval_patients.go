@@ -132,22 +132,26 @@ func (c *countCache) put(study *proposal.Study, j *job.Job) {
 	c.putLocked(j.Table.Hash, study, j)
 }
 
-// describeNoise reports what a study with differential privacy takes from this hospital's budget.
-func describeNoise(j *job.Job) string {
+// describeNoise reports what a study with differential privacy takes from this hospital's budget, in full and for the first screen.
+func describeNoise(j *job.Job) (long, short string) {
 	if j.Study.Privacy == nil || j.Helps() {
-		return ""
+		return "", ""
 	}
 
 	// A bill would count a study that has been charged among the earlier ones.
-	if paid, _ := budget.Paid(j.Home, node.StudyDir(j.Home, j.Study.Hash())); paid { // the bill reports a damaged record
-		return fmt.Sprintf("This study has epsilon = %v. Its cost so far is in this hospital's record, and counts towards the budget.",
-			j.Study.Privacy.Epsilon)
+	if paid, _ := budget.Paid(j.Home, node.StudyDir(j.Home, j.Study.Hash())); paid { // the balance reports a damaged record
+		balance, err := budget.ReadBalance(j.Home)
+		if err != nil {
+			return err.Error(), err.Error()
+		}
+		text := fmt.Sprintf("This study has epsilon = %v, and its cost so far is counted.\n%s", j.Study.Privacy.Epsilon, balance)
+		return text, text
 	}
-	text, err := j.Bill().Sentence(j.Home)
+	long, short, err := j.Bill().Describe(j.Home)
 	if err != nil {
-		return err.Error()
+		return err.Error(), err.Error()
 	}
-	return text
+	return long, short
 }
 
 // describeMissingTables warns of other members that have no table and are not listed as helpers, since the study would wait for

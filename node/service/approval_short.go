@@ -3,7 +3,6 @@ package service
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"consilium/internal/base/words"
@@ -14,33 +13,6 @@ import (
 // tableDetails matches the rows and the checksum at the end of a snapshot's description.
 var tableDetails = regexp.MustCompile(`(, [0-9,]+ rows?)? \([0-9a-f]{12}\)$`)
 
-// shorten returns what the first screen of an approval has in place of a line of its whole text. A line without a rule stays as it is.
-func (s *Shown) shorten(line Line, synopsis study.Brief) []Line {
-	switch line.Title {
-	case "Wants to know":
-		line.Title = "Question"
-	case "Table":
-		line.Text = joinLines(tableDetails.ReplaceAllString(s.Provenance.Table, ""), s.Provenance.Replaced, s.Provenance.Stale)
-	case "Uses":
-		if unnamed := words.And(synopsis.Items); unnamed != line.Text {
-			line = Line{"Also uses", unnamed}
-		}
-	case "Leaves":
-		line = Line{"Protection", synopsis.Leaves}
-	case "Others see":
-		line.Text = strings.Join(synopsis.Seen, "\n")
-	case "Possible": // what is special to the study precedes the general risks
-		lines := linesOf(synopsis.Exact)
-		if i := slices.IndexFunc(synopsis.Exact, study.Fact.Code); i >= 0 {
-			lines[i].Title = "Exact question"
-		}
-		return append(lines, Line{"Risks", numbered(synopsis.Possible)})
-	case "Answers":
-		line = Line{"Decisions", describeDecisions(s.Decisions, s.Now)}
-	}
-	return []Line{line}
-}
-
 func linesOf(facts []study.Fact) (lines []Line) {
 	for _, fact := range facts {
 		lines = append(lines, Line{fact.Name, strings.Join(fact.Lines, "\n")})
@@ -49,10 +21,10 @@ func linesOf(facts []study.Fact) (lines []Line) {
 }
 
 // numbered returns a list whose items may have several lines.
-func numbered(items []string) string {
+func numbered(items [][]string) string {
 	var lines []string
 	for i, item := range items {
-		lines = append(lines, fmt.Sprintf("%d. %s", i+1, strings.ReplaceAll(item, "\n", "\n   ")))
+		lines = append(lines, fmt.Sprintf("%d. %s", i+1, strings.Join(item, "\n   ")))
 	}
 	return strings.Join(lines, "\n")
 }

@@ -106,12 +106,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	}
 
 	if j.Sums != nil {
-		shown.Earlier, shown.Unknown = j.Sums.Earlier()
-	} else if j.Together {
-		shown.Unknown = "One person holds all tables here. So this study is not compared with earlier ones."
-	}
-	if followsRestore(e) {
-		shown.Unknown = strings.TrimSpace(shown.Unknown + " " + forgottenStudies)
+		shown.Earlier, _ = j.Sums.Earlier() // the line "Earlier" says if some are unknown
 	}
 	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeOutcomes(j), describeEqualRows(j))
 
@@ -123,54 +118,74 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		shown.Provenance.Start = describeStart(e)
 	}
 
-	brief := p.Spec.Brief(e.Members())
+	s.writeLines(j, patients, shown)
+}
 
-	// What is particular to this study and this hospital comes before what every study of its kind reveals.
-	lines := []Line{
-		{"Cannot run", strings.Join(shown.Reasons, "\n")},
-		{"Your table", strings.Join(shown.Implausible, "\n")},
-		{"Warning", describeTestKey(e)},
-		{"Members", describeEarlierMembers(e)},
-		{"No table", s.describeMissingTables(p, shown.State)},
-		{"Wants to know", strings.Join(brief.Questions, "\n")},
-		{"Starts from", shown.Provenance.Start},
-		{"Contact", contactOf(p.Spec)},
-		{"Legal basis", p.Spec.LegalBasis},
-		{"Documents", documentsText(shown.Documents)},
-		{"Patients", patients},
-		{"Table", joinLines(shown.Provenance.Table, shown.Provenance.Replaced, shown.Provenance.Stale)},
-		{"Your folder", joinLines(shown.Provenance.Folder...)},
-		{"Archives", shown.Provenance.Archives},
-		{"Limits", strings.Join(j.Limits(), "\n")},
-		{"Earlier", strings.Join(j.Earlier(), "\n")},
-		{"Asked before", strings.Join(shown.Repeats, "\n")},
-		{"So far", describeEarlierAggregates(e)},
-		{"Reveals", describeConsents(shown.Consents)},
-		{"Uses", words.And(brief.Items)},
-		{"Leaves", brief.Leaves},
-		{"Others see", strings.Join(brief.Seen, "\n")},
-		{"Possible", strings.Join(brief.Possible, "\n")},
-		{"Takes", j.Takes()},
-		{"Definitions", describeDefinitions(j)},
+// writeLines writes the whole approval text and its first screen. What is particular to this study and this hospital comes before what
+// every study of its kind reveals.
+func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
+	from := shown.Provenance
+	e := from.Entry
+	m := e.Members()
+	m.Proposer = words.Name(shown.AskedBy)
+	shown.Brief = shown.Spec.Brief(m)
+	shown.Synopsis = shown.Spec.Synopsis(m)
+	brief, synopsis := shown.Brief, shown.Synopsis
+
+	both := func(title, text string) { shown.addLine(Line{title, text}) }
+	either := func(long, short Line) {
+		shown.Lines = append(shown.Lines, long)
+		shown.Short = append(shown.Short, short)
 	}
-	closing := []Line{
-		{"Stronger", study.SuggestColluders(e.Study.Spec, e.Roster.Thresholds())},
-		{"Noise", describeNoise(j)},
-		{"Answers", answersText(shown.Decisions)},
+
+	both("Cannot run", joinLines(shown.Reasons...))
+	both("Your table", joinLines(shown.Implausible...))
+	both("Warning", describeTestKey(e))
+	both("Members", describeEarlierMembers(e))
+	both("No table", s.describeMissingTables(e.Study, shown.State))
+	either(Line{"Wants to know", joinLines(brief.Questions...)}, Line{"Question", joinLines(brief.Questions...)})
+	both("Starts from", from.Start)
+	both("Contact", contactOf(shown.Spec))
+	both("Legal basis", shown.Spec.LegalBasis)
+	both("Documents", documentsText(shown.Documents))
+
+	both("Patients", patients)
+	either(Line{"Table", joinLines(from.Table, from.Replaced, from.Stale)},
+		Line{"Table", joinLines(tableDetails.ReplaceAllString(from.Table, ""), from.Replaced, from.Stale)})
+	both("Your folder", joinLines(from.Folder...))
+	both("Archives", from.Archives)
+	both("Limits", joinLines(j.Limits()...))
+	both("Earlier", joinLines(j.Earlier()...))
+	both("Asked before", joinLines(shown.Repeats...))
+	both("So far", describeEarlierAggregates(e))
+	both("Reveals", describeConsents(shown.Consents))
+
+	unnamed := Line{"Also uses", words.And(synopsis.Items)}
+	if len(synopsis.Items) == len(brief.Items) {
+		unnamed.Title = "Uses"
 	}
+	either(Line{"Uses", words.And(brief.Items)}, unnamed)
+	either(Line{"Leaves", strings.TrimSpace(brief.Leaves + " " + brief.Remark)}, Line{"Protection", joinLines(synopsis.Protection...)})
+	either(Line{"Others see", joinLines(brief.Seen...)}, Line{"Others see", joinLines(synopsis.Seen...)})
+	shown.Short = append(shown.Short, linesOf(synopsis.Facts)...)
+	either(Line{"Possible", joinLines(brief.Possible()...)}, Line{"Risks", numbered(synopsis.Risks)})
+	both("Takes", j.Takes())
+	both("Definitions", describeDefinitions(j))
+	shown.Lines = append(shown.Lines, linesOf(brief.Exact)...)
+
+	both("Stronger", study.SuggestColluders(shown.Spec, e.Roster.Thresholds()))
+	noise, cost := describeNoise(j)
+	either(Line{"Noise", noise}, Line{"Privacy budget", cost})
+	either(Line{"Answers", answersText(shown.Decisions)}, Line{"Decisions", describeDecisions(shown.Decisions, shown.Now)})
 
 	isEmpty := func(line Line) bool { return line.Text == "" }
-	shown.Lines = slices.DeleteFunc(slices.Concat(lines, linesOf(brief.Exact), closing), isEmpty)
-
-	synopsis := p.Spec.Synopsis(e.Members(), words.Name(shown.AskedBy))
-	for _, line := range slices.Concat(lines, closing) {
-		shown.short = append(shown.short, slices.DeleteFunc(shown.shorten(line, synopsis), isEmpty)...)
-	}
+	shown.Lines = slices.DeleteFunc(shown.Lines, isEmpty)
+	shown.Short = slices.DeleteFunc(shown.Short, isEmpty)
 }
 
 // joinLines joins the lines that are not empty.
 func joinLines(lines ...string) string {
-	return strings.Join(slices.DeleteFunc(lines, func(line string) bool { return line == "" }), "\n")
+	return strings.Join(slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return line == "" }), "\n")
 }
 
 func describeEarlierMembers(e *catalogue.Entry) string {
@@ -184,7 +199,8 @@ func describeTestKey(e *catalogue.Entry) string {
 	if e.Study.Spec.Scheme != protocol.SchemePaillier || !e.Roster.HasTestKey() {
 		return ""
 	}
-	return "The encryption key is a test key and protects nothing. Every member could read " + e.Members().Self + "'s own numbers."
+	return "The encryption key is a test key and protects nothing. Every member could read " + e.Members().Self + "'s own numbers.\n" +
+		"For real patients, ask your IT team for a new key first."
 }
 
 func describeConsents(all []Consent) string {

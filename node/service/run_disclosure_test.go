@@ -50,7 +50,7 @@ func TestNobodyLearnsWhoIsHere(t *testing.T) {
 				Files:  map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(dictionary)},
 			})
 			require.NoError(t, err)
-			if !strings.Contains(shown.Text, "old, age > 60: ") || !strings.Contains(shown.Text, "no earlier study of your patients") {
+			if !strings.Contains(shown.Text, "old, age > 60: ") || !strings.Contains(shown.Text, "has no earlier study") {
 				t.Errorf("it does not say whom the definitions concern:\n%s", shown.Text)
 			}
 			if !strings.Contains(shown.Text, "about 10") {

@@ -19,6 +19,7 @@ import (
 type Members struct {
 	Self       string
 	Others     []string
+	Proposer   string // of the study that is described
 	Thresholds protocol.Thresholds
 	KeyHolders int  // of the federation's Paillier key; 0: as many as make one together
 	KeyBits    int  // of that key; 0: the usual size
@@ -28,12 +29,13 @@ type Members struct {
 
 // Brief describes in sentences what a study does, for the people who decide about it.
 type Brief struct {
-	Questions []string `json:"questions"` // in words
-	Items     []string `json:"items"`     // of each patient, by their labels
-	Leaves    string   `json:"leaves"`    // what leaves the hospital
-	Seen      []string `json:"seen"`      // what the other hospitals will see
-	Possible  []string `json:"possible"`  // what others could work out in spite of that
-	Exact     []Fact   `json:"exact"`     // for those who know R and cryptography
+	Questions []string // in words
+	Items     []string // of each patient, by their labels
+	Leaves    string   // what leaves the hospital
+	Remark    string   // a further sentence on that, or empty
+	Seen      []string // what the other hospitals will see
+	Risks     []Risk
+	Exact     []Fact // for those who know R and cryptography
 }
 
 // Fact holds a name and its details.
@@ -43,35 +45,68 @@ type Fact struct {
 }
 
 // Code reports whether the lines are code, which programs read too.
-func (f Fact) Code() bool { return f.Name == "Questions" }
+func (f Fact) Code() bool { return f.Name == "Questions" || f.Name == exactQuestion }
 
 // Brief describes the study to the people of m.Self. It needs no patients' data.
 func (s *Study) Brief(m Members) Brief {
+	b := s.outline(m)
+	if s.Asks() || s.Kind() == Task {
+		b.Seen = append(b.Seen, s.describePopulation(m))
+	}
+	if s.Privacy != nil {
+		b.Seen = append(b.Seen, "All of these numbers contain noise (differential privacy). It limits what anybody can learn about one patient.")
+	}
+	if s.isAdaptive() {
+		b.Seen = append(b.Seen, "With too few patients, the study ends early, and pays only for what it has sent.")
+	}
+	b.Seen = append(b.Seen, published+" The printed results show counts below 5 as “<5”.")
+	b.Exact = append(b.Exact, Fact{"Protection", append([]string{s.describeScheme(m)}, s.describeQuorum(m)...)})
+	return b
+}
+
+const published = "The results may be published."
+
+// outline returns what [Study.Brief] and [Study.Synopsis] both begin with.
+func (s *Study) outline(m Members) Brief {
 	b := kinds[s.Kind()].brief(s, m)
 	if s.Samples() {
 		s.briefDPSGD(m, &b)
 	}
 
+	if s.Privacy != nil {
+		b.Risks = append(b.Risks, s.noiseLimits()...)
+	}
+
 	if s.Scheme == protocol.SchemePaillier && m.DealtKey {
-		b.Possible = append(b.Possible, "One party made the encryption key. If it kept a copy, it can read "+m.Self+"'s totals.")
+		b.caution("One party made the encryption key. If it kept a copy, it can read " + m.Self + "'s totals.")
 	}
 	if holders := cmp.Or(m.KeyHolders, scheme.Holders(m.Thresholds)); s.Scheme == protocol.SchemePaillier && holders < m.Thresholds.Parties {
-		b.Possible = append(b.Possible, fmt.Sprintf("Only %d of the %d hospitals hold shares of the encryption key. Any %s of them "+
+		b.caution(fmt.Sprintf("Only %d of the %d hospitals hold shares of the encryption key. Any %s of them "+
 			"together can factor the key, and then read %s's totals.", holders, m.Thresholds.Parties, words.Number(s.exposure(m).Threshold), m.Self))
 	}
 
 	// What a study's options can reveal about some patient follows what concerns this hospital in any case.
-	b.Possible = append(b.Possible, s.briefAbsence(m)...)
+	if s.trainsExactly() {
+		b.Risks = append(b.Risks, s.absenceRisks(m, exactAbsenceRisk)...)
+	} else {
+		b.Risks = append(b.Risks, s.absenceRisks(m)...)
+	}
 	if s.trainsExactly() && !s.isHelper(m) {
-		b.Possible = append(b.Possible, s.describeNetworkOptions()...)
+		b.Risks = append(b.Risks, s.networkRisks(m)...)
 	}
 
-	b.Seen = append(b.Seen, "The results may be published. "+smallCountsSeen)
+	// The risks of coalitions share a remedy, whose search is costly.
+	remedy := s.remedyForCoalitions(m)
+	for i, r := range b.Risks {
+		if r.Topic == ofCoalitions {
+			b.Risks[i].Remedy = cmp.Or(r.Remedy, remedy)
+		}
+	}
+
 	for _, hospital := range s.Reveals {
 		b.Seen = append(b.Seen, fmt.Sprintf("%s's own totals, which follow from this study and an earlier one.", words.Name(hospital)))
 	}
 	s.briefEncryption(m, &b)
-	b.Exact = append(b.Exact, Fact{"Protection", append([]string{s.describeScheme(m)}, s.describeQuorum(m)...)})
 	return b
 }
 
@@ -86,17 +121,12 @@ func (s *Study) isHelper(m Members) bool {
 	return len(helpers) < len(s.Helpers)
 }
 
-const (
-	noiseSeen       = "All of these numbers contain noise (differential privacy). It limits what anybody can learn about one patient."
-	smallCountsSeen = "The printed results show counts below 5 as “<5”."
-)
-
 func (questions) brief(s *Study, m Members) Brief {
 	asked := s.Questions()
 	b := Brief{
-		Leaves:   fmt.Sprintf("Only numbers that go into totals over %s. No patient's record leaves %s.", s.describeCoverage(m), m.Self),
-		Seen:     []string{"The totals that lead to these results."},
-		Possible: s.describeCoalition(m),
+		Leaves: fmt.Sprintf("Only numbers that go into totals over %s.", s.describeCoverage(m)),
+		Seen:   []string{"The totals that lead to these results."},
+		Risks:  s.coalitionRisks(m),
 	}
 	// Count the values of the first sum. WithSampling succeeds only for a network that trains by DP-SGD, whose sum differs.
 	numbers := asked.Next(nil)
@@ -104,8 +134,9 @@ func (questions) brief(s *Study, m Members) Brief {
 		numbers = network.Next(nil)
 	}
 	if s.trainsExactly() {
-		b.Leaves = fmt.Sprintf("Only numbers that go into totals over %s.", s.describeCoverage(m))
-		b.Possible = append(b.Possible, describeReconstruction(asked.Rounds(), "all training patients"))
+		b.Risks = append(b.Risks, s.reconstructionRisk(m, asked.Rounds(), "all training patients"))
+	} else {
+		b.Remark = "No patient's record leaves " + m.Self + "."
 	}
 	s.briefHelpers(m, "totals", &b)
 	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(numbers, "number"), asked.Rounds()))
@@ -120,9 +151,9 @@ func (sharedQuestions) brief(s *Study, m Members) Brief {
 	}
 
 	e := s.exposure(m)
-	b.Possible = []string{describeShareCoalition(m, e.Threshold, m.Self+"'s "+what)}
+	b.Risks = []Risk{collusionRisk(m, e.Threshold, "secret shares", m.Self+"'s "+what)}
 	if e.Coalition < e.Threshold { // fewer members suffice to subtract totals than to reconstruct shares
-		b.Possible = append(b.Possible, s.describeCoalition(m)...)
+		b.Risks = append(b.Risks, s.coalitionRisks(m)...)
 	}
 
 	steps := []string{"One computation on secret shares, in which every hospital has to be connected."}
@@ -147,12 +178,12 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 
 	b.Items = plain.Labels(s.VariablesRead(), d)
 	b.Seen = append([]string{"The results: " + words.And(results) + "."}, b.Seen...)
-	b.Seen = append(b.Seen, s.describePopulation(m))
 	if s.Privacy != nil {
-		b.Seen = append(append(b.Seen, noiseSeen), s.describeMinPatients(m)...)
+		b.Seen = append(b.Seen, s.describeMinPatients(m)...)
 	} else if !s.trainsExactly() || slices.ContainsFunc(asked, isStatistical) { // a single training reveals more than that
-		b.Possible = append(b.Possible, "A partner who compares the exact results of several studies could learn something about "+
-			"single patients.")
+		b.Risks = append(b.Risks, newRisk(ofPatients,
+			"A partner who compares the exact results of several studies could learn something about single patients.",
+			"You can withhold your consent if an earlier study used nearly the same patients. That stops only accidents."))
 	}
 
 	b.Exact = append([]Fact{{"Questions", exact}}, s.definitions()...)
@@ -202,43 +233,57 @@ func (s *Study) describePopulation(m Members) string {
 	return fmt.Sprintf("All of this over the patients of %s together.", s.describeCoverage(m))
 }
 
-// describeCoalition says how many hospitals together could work out this one's totals.
-func (s *Study) describeCoalition(m Members) []string {
+// coalitionRisks says how many hospitals together could work out this one's totals.
+func (s *Study) coalitionRisks(m Members) (risks []Risk) {
 	e := s.exposure(m)
-	sentences := []string{describeCollusion(m, e.Coalition, "combine their own numbers", m.Self+"'s totals")}
+	sentences := s.describeLostBoxes(m.Thresholds, e, m.Self+"'s totals")
 	if e.Equivocating > 0 {
 		sentences = e.describeEquivocation(m.Self + "'s totals")
-	} else if lost := s.describeLostBoxes(m.Thresholds, e, m.Self+"'s totals"); lost != nil {
-		sentences = lost
 	}
-	sentences = append(sentences, s.qualifyCoalition(m.Thresholds, e)...)
+	if sentences == nil {
+		risks = []Risk{collusionRisk(m, e.Coalition, "own numbers", m.Self+"'s totals")}
+	}
+	for _, sentence := range sentences {
+		risks = append(risks, newRisk(ofCoalitions, sentence, ""))
+	}
 
+	exceptions := s.qualifyCoalition(m.Thresholds, e)
 	// A group's total may cover as few as FewestHospitals hospitals, so a smaller coalition could subtract its way to one of them.
 	if e.smallestCoalition() >= analysis.FewestHospitals && s.Asks() {
-		sentences = append(sentences, "Fewer can be enough for a group of patients that some hospitals do not have.")
+		exceptions = append(exceptions, "Fewer can be enough for a group of patients that some hospitals do not have.")
 	}
-	return sentences
-}
-
-func describeShareCoalition(m Members, n int, what string) string {
-	return describeCollusion(m, n, "combine their secret shares", what)
-}
-
-// describeCollusion says what n of the other hospitals could do if they combined their numbers. With only one other hospital there
-// is nobody to collude with, so it describes what that one could learn by cheating.
-func describeCollusion(m Members, n int, how, what string) string {
-	if n >= len(m.Others) {
-		if len(m.Others) == 1 {
-			return describeCheating(m, m.Others[0])
+	for _, sentence := range exceptions {
+		risk := newRisk(ofCoalitions, sentence, "")
+		if s.isAdaptive() && e.smallestCoalition() > s.Colluders { // the smaller coalition that weakens the noise matters more
+			risk.Short = ""
 		}
-		return fmt.Sprintf("If %s %s, they can work out %s.", words.And(m.Others), how, what)
+		risks = append(risks, risk)
 	}
-	return fmt.Sprintf("If any %s other hospitals %s, they can work out %s.", words.Number(n), how, what)
+	return risks
 }
 
-// describeCheating says what the only other hospital with patients could learn by cheating.
-func describeCheating(m Members, other string) string {
-	return fmt.Sprintf("If %s cheats in its own numbers, it can learn something about single patients of %s.", other, m.Self)
+// collusionRisk says what n of the other hospitals could work out if they combined what they hold. With only one other hospital there
+// is nobody to collude with, so it describes what that one could learn by cheating.
+func collusionRisk(m Members, n int, held, what string) Risk {
+	if len(m.Others) == 1 {
+		return cheatingRisk(m, m.Others[0])
+	}
+
+	who := "any " + words.Number(n) + " other hospitals"
+	if n >= len(m.Others) {
+		who = words.And(m.Others)
+	}
+	return Risk{
+		Topic: ofCoalitions,
+		Long:  fmt.Sprintf("If %s combine their %s, they can work out %s.", who, held, what),
+		Short: fmt.Sprintf("%s together can work out %s.", words.Capital(who), what),
+	}
+}
+
+// cheatingRisk says what the only other hospital with patients could learn by cheating.
+func cheatingRisk(m Members, other string) Risk {
+	text := fmt.Sprintf("If %s cheats in its own numbers, it can learn something about single patients of %s.", other, m.Self)
+	return newRisk(ofPatients, text, needsTrust)
 }
 
 func (task) brief(s *Study, m Members) Brief {
@@ -246,14 +291,11 @@ func (task) brief(s *Study, m Members) Brief {
 	b := Brief{
 		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals.", smallest),
 		Seen: []string{"The number of patients, and the average and spread of each item.",
-			"The model after each step, and how well it predicts.",
-			fmt.Sprintf("All of this over the patients of %d or more hospitals together.", smallest)},
-		Possible: s.describeCoalition(m),
+			"The model after each step, and how well it predicts."},
+		Risks: s.coalitionRisks(m),
 	}
-	if s.Privacy != nil {
-		b.Seen = append(b.Seen, noiseSeen)
-	} else if program, err := s.Program(m.Thresholds); err == nil {
-		b.Possible = append(b.Possible, describeReconstruction(program.Plan().Rounds, "all training patients"))
+	if program, err := s.Program(m.Thresholds); err == nil && s.Privacy == nil {
+		b.Risks = append(b.Risks, s.reconstructionRisk(m, program.Plan().Rounds, "all training patients"))
 	}
 	return s.briefTraining(m, b)
 }
@@ -264,21 +306,25 @@ func describeSharedRecords(m Members) string {
 
 func (sharedTask) brief(s *Study, m Members) Brief {
 	return s.briefTraining(m, Brief{
-		Leaves:   describeSharedRecords(m),
-		Seen:     []string{"The model, in the end.", "How many patients each hospital has."},
-		Possible: []string{describeShareCoalition(m, s.exposure(m).Threshold, "the records of "+m.Self+"'s patients")},
+		Leaves: describeSharedRecords(m),
+		Seen:   []string{"The model, in the end.", "How many patients each hospital has."},
+		Risks:  []Risk{collusionRisk(m, s.exposure(m).Threshold, "secret shares", "the records of "+m.Self+"'s patients")},
 	})
 }
 
-const noPrivacyRisk = "This training has no differential privacy. So other members may reconstruct the data of individual patients from it."
-
-// describeReconstruction says what members can do with the exact steps of a training, each of which is computed from a batch.
-func describeReconstruction(rounds int, batch string) string {
+// reconstructionRisk says what members can do with the exact steps of a training, each of which is computed from a batch.
+func (s *Study) reconstructionRisk(m Members, rounds int, batch string) Risk {
 	seen := "up to " + words.Count(rounds, "round")
 	if rounds == 0 { // they follow from a script's epochs
 		seen = "all rounds"
 	}
-	return noPrivacyRisk + fmt.Sprintf(" They see %s, each computed from %s.", seen, batch)
+	return Risk{
+		Topic: ofPatients,
+		Long: "This training has no differential privacy. So other members may reconstruct the data of individual patients from it. " +
+			fmt.Sprintf("They see %s, each computed from %s.", seen, batch),
+		Short:  "From the totals, any member may reconstruct a patient's whole record, above all an unusual one.",
+		Remedy: s.remedyByNoise(m),
+	}
 }
 
 // briefTraining adds to b what holds for all studies that train a model.
@@ -307,9 +353,19 @@ func outcomeOf(t *model.Task) (outcome string, items []string) {
 	return outcome, items
 }
 
-// definitions returns the population and every variable that the study reads, as the dictionary has them. A variable that a
-// formula refers to gets its name beside its label.
-func (s *Study) definitions() (facts []Fact) {
+// definitions returns every variable that the study reads, and the population, as the dictionary has them.
+func (s *Study) definitions() []Fact {
+	facts := []Fact{{"Items", s.defineItems(func(*table.Variable) bool { return true })}}
+	for _, p := range s.Variables().Populations {
+		if p.Name == s.Population {
+			facts = append(facts, Fact{"Patients", []string{p.Name + ": " + p.Condition.String()}})
+		}
+	}
+	return facts
+}
+
+// defineItems defines some of the variables that the study reads. One that a formula refers to gets its name beside its label.
+func (s *Study) defineItems(isWanted func(*table.Variable) bool) (items []string) {
 	d := s.Variables()
 	referred := s.populationNames(d)
 	for _, v := range d.Only(s.VariablesRead()).Variables {
@@ -318,10 +374,9 @@ func (s *Study) definitions() (facts []Fact) {
 		}
 	}
 
-	var items []string
 	for _, name := range s.VariablesRead() {
 		v := d.Find(name)
-		if v == nil {
+		if v == nil || !isWanted(v) {
 			continue
 		}
 		shown := *v
@@ -330,22 +385,8 @@ func (s *Study) definitions() (facts []Fact) {
 		}
 		items = append(items, definition(&shown))
 	}
-
-	facts = []Fact{{"Items", items}}
-	for _, p := range d.Populations {
-		if p.Name == s.Population {
-			facts = append(facts, Fact{"Patients", []string{p.Name + ": " + p.Condition.String()}})
-		}
-	}
-	return facts
+	return items
 }
-
-// These parts of a definition keep it in the first screen of an approval.
-const (
-	freeTextMark   = ": free text, which may name people"
-	fileMark       = ": a file ("
-	calculatedMark = " (calculated: "
-)
 
 // definition describes a variable, such as "Age in years, 18 to 110" or "Sex: female, male".
 func definition(v *table.Variable) string {
@@ -355,9 +396,9 @@ func definition(v *table.Variable) string {
 	}
 	switch {
 	case v.Text:
-		name += freeTextMark
+		name += ": free text, which may name people"
 	case v.File != nil:
-		name += fileMark + strings.Join(v.File, ", ") + ")"
+		name += ": a file (" + strings.Join(v.File, ", ") + ")"
 	case len(v.Levels) > 0:
 		name += ": " + strings.Join(v.Levels, ", ")
 	case v.Date:
@@ -375,7 +416,7 @@ func definition(v *table.Variable) string {
 		name += fmt.Sprintf(", about %v", v.Magnitude)
 	}
 	if v.Value != nil {
-		name += calculatedMark + v.Value.String() + ")"
+		name += " (calculated: " + v.Value.String() + ")"
 	}
 	return name
 }

@@ -28,7 +28,7 @@ func TestApproversReadWhatAnAbsenceReveals(t *testing.T) {
 		others := []string{"Aachen", "Chur", "Dresden", "Essen"}[:c.n-1]
 		b := s.Brief(Members{Self: "Bern", Others: others, Thresholds: thresholds})
 
-		text := strings.Join(append(b.Seen, b.Possible...), "\n")
+		text := strings.Join(append(b.Seen, b.Possible()...), "\n")
 		if strings.Contains(text, "misses a round") != c.warns || strings.Contains(text, "never over") {
 			t.Errorf("among %d, want a warning on absences: %v\n%s\n\n%s", c.n, c.warns, c.text, text)
 		}

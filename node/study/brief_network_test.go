@@ -20,7 +20,7 @@ func TestApproversReadWhatFillingAndJoiningReveal(t *testing.T) {
 		},
 	} {
 		s, thresholds := settled(t, asks("", "nnet(weight ~ "+call+")"), layered, 3)
-		text := strings.Join(s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur"}, Thresholds: thresholds}).Possible, " ")
+		text := strings.Join(s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur"}, Thresholds: thresholds}).Possible(), " ")
 
 		want = append(want, standOutRisk, byOutlier)
 		for _, risk := range []string{standOutRisk, byOutlier, meanRisk, byTypical, byCurve, byTolerance, byReplacing, simplifyRisk, leftOutRisk} {
@@ -35,7 +35,7 @@ func TestApproversReadThatAnAbsenceCanRevealExactTotals(t *testing.T) {
 	for keys, want := range map[string]bool{"": true, "smallest_set = 4\n": false} {
 		s, thresholds := settled(t, asks(keys, "nnet(weight ~ age)"), layered, 4)
 		b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: thresholds})
-		if got := strings.Contains(strings.Join(b.Possible, " "), exactAbsenceRisk); got != want {
+		if got := strings.Contains(strings.Join(b.Possible(), " "), exactAbsenceRisk); got != want {
 			t.Errorf("%q: approvers read of the risk: %v, want %v", keys, got, want)
 		}
 	}
@@ -46,7 +46,7 @@ func TestPossibleBeginsWithTheReadersHospitalAndHasOneParagraphForEachCause(t *t
 	b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: thresholds})
 
 	want := []string{"work out Bern's totals", "no differential privacy", "misses a round", standOutRisk, meanRisk}
-	if !slices.EqualFunc(b.Possible, want, strings.Contains) {
-		t.Errorf("got %q, want paragraphs on %q", b.Possible, want)
+	if !slices.EqualFunc(b.Possible(), want, strings.Contains) {
+		t.Errorf("got %q, want paragraphs on %q", b.Possible(), want)
 	}
 }

@@ -7,23 +7,22 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/nnetcall"
+	"consilium/model/privacy"
 	"consilium/protocol"
 )
 
 // briefDPSGD adds what differential privacy covers in a training by DP-SGD, and what it does not.
 func (s *Study) briefDPSGD(m Members, b *Brief) {
 	if s.Kind() == Program {
-		b.Seen = append(b.Seen, noiseSeen)
 		if s.Start != "" {
-			b.Possible = append(b.Possible, "The noise does not hide what the first model already knows about your patients.")
+			b.caution("The noise does not hide what the first model already knows about your patients.")
 		}
-		b.Possible = append(b.Possible,
-			"The noise protects a patient only if the program treats each patient separately.",
+		b.caution("The noise protects a patient only if the program treats each patient separately.",
 			"It fails if the program mixes patients' data before the training, or reads their data into the model.")
 	}
 	colluders := max(1, s.Colluders)
-	b.Possible = append(b.Possible, describeNoiseCoalition(colluders, s.exposure(m).smallestCoalition())...)
-	b.Possible = append(b.Possible, timingRisk, "If no column of your table identifies patients, the noise protects each row, and not each person.")
+	b.Risks = append(b.Risks, noiseCoalitionRisk(colluders, s.exposure(m).smallestCoalition()),
+		Risk{Topic: beyondNoise, Long: "A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that."})
 
 	c := s.sampled
 	delta := cmp.Or(s.Privacy.Delta, DefaultDelta)
@@ -36,7 +35,8 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 	}
 	if s.isAdaptive() {
 		b.Seen = append(b.Seen, s.describeAdaptiveNeed(m)...)
-		b.Possible = append(b.Possible, uncoveredByNoise...)
+		b.Risks = append(b.Risks, Risk{Topic: beyondNoise, Long: "The noise does not hide which hospitals take part. " +
+			"It does not cover what is guessed from a table: its format, its column of patients, and rows of totals."})
 		lines[2] = "What one patient adds to a step is cut back to a length that follows from earlier noisy totals."
 	}
 	if c.Steps == 0 {
@@ -47,13 +47,29 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 	b.Exact = append(b.Exact, Fact{"Privacy", lines})
 }
 
-const timingRisk = "A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that."
+// noiseLimits says whom and what epsilon does not cover in any private study.
+func (s *Study) noiseLimits() []Risk {
+	less := "is protected less"
+	if s.Charge().Steps == 0 { // twice the sensitivity costs four times ρ; sampled steps have no such rule
+		delta := cmp.Or(s.Privacy.Delta, DefaultDelta)
+		less += fmt.Sprintf(" (epsilon = %.1f)", max(0.1, privacy.Epsilon(4*privacy.Rho(s.Privacy.Epsilon, delta), delta)))
+	}
 
-// uncoveredByNoise says what the guarantee of adaptive = TRUE takes as public.
-var uncoveredByNoise = []string{
-	"The noise does not hide which items the study has, their kinds, their listed answers, and any ranges.",
-	"Nor does it hide which hospitals take part.",
-	"It does not cover what is guessed from a table: its format, its column of patients, and rows of totals.",
+	risks := []Risk{{
+		Topic: beyondNoise,
+		Long: "A person who is a patient at two of the hospitals " + less + ".\n" +
+			"If no column of your table identifies patients, the noise protects each row, and not each person. Your data team can name that column.",
+		Short: "A person at two hospitals, or in two unlinked rows, " + less + ".",
+	}}
+	if s.Variables() != nil {
+		risks = append(risks, Risk{
+			Topic: beyondNoise,
+			Long: "Epsilon does not cover the dictionary, which all members read. " +
+				"The noise does not hide which items the study has, their kinds, their listed answers, and any ranges.",
+			Short: "Epsilon does not cover the dictionary of items and answers.",
+		})
+	}
+	return risks
 }
 
 // describeAdaptiveNeed says below how many patients the cost of adaptive = TRUE buys nothing.
@@ -62,10 +78,7 @@ func (s *Study) describeAdaptiveNeed(m Members) []string {
 	if err != nil { // the study is refused, with that reason
 		return nil
 	}
-	return []string{
-		fmt.Sprintf("With this noise, there is no model below about %s patients in all.", words.Thousands(network.MinPatients())),
-		"With fewer, the study ends early, and pays only for what it has sent.",
-	}
+	return []string{fmt.Sprintf("There is no model below about %s patients in all.", words.Thousands(network.MinPatients()))}
 }
 
 // isAdaptive reports whether the study's only question is a network with adaptive = TRUE.
@@ -89,20 +102,22 @@ func (s *Study) clipNorm() float64 {
 	return network.Clip()
 }
 
-// describeNoiseCoalition says against how many hospitals the noise protects in full. It is sized for colluders, but a coalition that gets
+// noiseCoalitionRisk says against how many hospitals the noise protects in full. It is sized for colluders, but a coalition that gets
 // more than one sum of a step defeats it too.
-func describeNoiseCoalition(colluders, coalition int) []string {
+func noiseCoalitionRisk(colluders, coalition int) Risk {
 	if coalition <= 1 {
-		return []string{"The noise gives its full protection only if no hospital cheats, and no two combine what they know."}
+		return newRisk(ofCoalitions, "The noise gives its full protection only if no hospital cheats, and no two combine what they know.", "")
 	}
 
 	beyond := fmt.Sprintf("If %s or more combine what they know, they can subtract their own noise.", words.Number(colluders+1))
 	if coalition <= colluders {
 		beyond = fmt.Sprintf("%s or more can learn more than one total of a step.", words.Capital(words.Number(coalition)))
 	}
-	return []string{
-		fmt.Sprintf("The noise gives its full protection against %s.", againstColluders(min(colluders, coalition-1))),
-		beyond + " Then it protects less.",
+	withstood := min(colluders, coalition-1)
+	return Risk{
+		Topic: ofCoalitions,
+		Long:  fmt.Sprintf("The noise gives its full protection against %s.\n%s Then it protects less.", againstColluders(withstood), beyond),
+		Short: words.Capital(words.Number(withstood+1)) + " together can weaken the noise.",
 	}
 }
 

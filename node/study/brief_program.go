@@ -16,17 +16,16 @@ func (program) brief(s *Study, m Members) Brief {
 	smallest := s.exposure(m).Aggregate
 	b := Brief{
 		Questions: []string{"The hospitals train a model with a program of their own."},
-		Leaves: fmt.Sprintf("Only numbers that go into totals over %d or more hospitals. The program decides what these numbers are.",
-			smallest),
-		Seen: []string{"The model after each step, and how well it predicts.", "How many examples the hospitals have together."},
+		Leaves:    fmt.Sprintf("Only numbers that go into totals over %d or more hospitals.", smallest),
+		Remark:    "The program decides what these numbers are.",
+		Seen:      []string{"The model after each step, and how well it predicts.", "How many examples the hospitals have together."},
 	}
 	// A plan for one party serves to read the program's settings, which do not depend on the federation.
 	if plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1}); err == nil {
-		s.briefPlan(plan, smallest, &b)
+		s.briefPlan(plan, m, &b)
 	}
-	b.Possible = append(b.Possible, "A malicious program could hide patients' data in the model. Have somebody read the program, or know "+
-		"its author.")
-	b.Possible = append(b.Possible, s.describeCoalition(m)...)
+	b.caution("A malicious program could hide patients' data in the model. Have somebody read the program, or know its author.")
+	b.Risks = append(b.Risks, s.coalitionRisks(m)...)
 	s.briefHelpers(m, "totals", &b)
 
 	if d := s.Variables(); d != nil {
@@ -46,7 +45,7 @@ func hasScaler(plan *trainer.Plan) bool {
 }
 
 // briefPlan adds what the rounds of a program reveal, and the warnings about its settings.
-func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
+func (s *Study) briefPlan(plan *trainer.Plan, m Members, b *Brief) {
 	warnings := plan.Warnings()
 	if s.Rounds == 0 && s.lineOf("rounds") > 0 && plan.Rounds > 0 {
 		warnings = append(warnings, fmt.Sprintf("rounds = 0 stands for the default, so this study trains for %d rounds.", plan.Rounds),
@@ -74,7 +73,7 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	if hasScaler(plan) && !plan.Validate {
 		b.Seen = append(b.Seen, "For each column that the program scales: the number of values, their exact average and their spread.",
 			"How many hospitals have patients who stand out in such a column. With too few patients, the study stops.")
-		b.Possible = append(b.Possible, "The program chooses the patients of these averages. "+
+		b.caution("The program chooses the patients of these averages. " +
 			"Two averages over nearly the same patients can reveal one patient's values.")
 	}
 
@@ -85,12 +84,13 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		}
 		b.Questions = []string{"How well does a given model predict for " + patients + " of these hospitals? It is not trained."}
 		b.Seen = []string{"How well the model predicts, and on how many examples."}
-		b.Possible = append(b.Possible, "Whoever chose the model's weights can make a result describe one patient.")
+		b.Risks = append(b.Risks, newRisk(ofPatients, "Whoever chose the model's weights can make a result describe one patient.", needsTrust))
 	} else if s.Privacy == nil {
-		b.Possible = append(b.Possible, describeReconstruction(plan.Rounds, describeBatch(plan)))
-		b.Possible = append(b.Possible, "Whoever chose the model's first weights can make a result describe one patient.")
+		exact := s.reconstructionRisk(m, plan.Rounds, describeBatch(plan))
+		b.Risks = append(b.Risks, exact,
+			newRisk(ofPatients, "Whoever chose the model's first weights can make a result describe one patient.", exact.Remedy))
 		if bytes.Contains(plan.Encode(), []byte("\nmissing = \"indicator\"\n")) {
-			b.Possible = append(b.Possible, "If only one hospital or a few patients lack an item, members can single out their numbers.")
+			b.caution("If only one hospital or a few patients lack an item, members can single out their numbers.")
 		}
 	} else {
 		return // the noisy rounds reveal none of the following
@@ -98,7 +98,7 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 
 	if len(plan.Metrics) > 0 {
 		b.Seen = append(b.Seen, fmt.Sprintf("Which hospitals can measure how well it predicts. A figure appears only if %d or more can.",
-			smallest))
+			s.exposure(m).Aggregate))
 	}
 	if plan.Fit() {
 		b.Seen = append(b.Seen, "If the program weights or ignores some outcomes: how many examples have them, even if these are very few.")
@@ -112,7 +112,7 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 	if !plan.Validate && bytes.Contains(plan.Encode(), []byte("\nmean_output = ")) {
 		b.Seen = append(b.Seen, "The average prediction for the test patients, and how well that average alone predicts.")
 		if plan.Classes > 0 {
-			b.Possible = append(b.Possible, "A member may work out how many test patients have each class, even if these are very few.")
+			b.caution("A member may work out how many test patients have each class, even if these are very few.")
 		}
 	}
 	if plan.Scores {
@@ -134,7 +134,7 @@ func (s *Study) briefPlan(plan *trainer.Plan, smallest int, b *Brief) {
 		b.Seen = append(b.Seen, "How far the hospitals change each large part of the model, on average. This shows how much they disagree.")
 	}
 	if plan.Rank > 0 {
-		b.Possible = append(b.Possible, "Each hospital carries part of its changes over to later steps.",
+		b.caution("Each hospital carries part of its changes over to later steps.",
 			"After a hospital drops out or restarts, a total therefore also depends on the others' earlier changes.",
 			"That can hint at which hospital a change came from.")
 	}
@@ -193,7 +193,7 @@ func (s *Study) briefFiles(b *Brief) {
 	}
 	if binaries != nil {
 		b.Exact = append(b.Exact, Fact{"Binary files", binaries})
-		b.Possible = append(b.Possible, "The program brings binary files, which arrive after your approval. Nobody can read them as "+
+		b.caution("The program brings binary files, which arrive after your approval. Nobody can read them as " +
 			"text, and they could contain code.")
 	}
 }

@@ -1,7 +1,6 @@
 package study
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,107 +12,63 @@ import (
 	"consilium/protocol"
 )
 
-// topic is one of the general risks, the gravest first.
-type topic int
+// Risk is something that others could work out in spite of a study's protection.
+type Risk struct {
+	Topic  Topic
+	Long   string // for the whole text of an approval
+	Short  string // for its first screen, or empty if the risk is left out there
+	Remedy string // one that works for this study and these members, or empty
+}
+
+func (r Risk) String() string { return r.Long }
+
+// Topic says where the first screen has a risk. The general topics come first, in order of gravity.
+type Topic int
 
 const (
-	ofPatients   topic = iota // one member can learn about single patients
+	ofPatients   Topic = iota // one member can learn about single patients
 	ofAbsence                 // one member can learn an absent hospital's totals
 	ofCoalitions              // several can learn a hospital's totals
-	special                   // to this study, and so not among the general risks
+	special                   // to this study
+	beyondNoise               // what epsilon does not cover
 )
 
-// riskRule says what becomes of the entries of Brief.Possible that contain a text.
-type riskRule struct {
-	text   string
-	topic  topic
-	short  string // replaces the entry; "" keeps it, and omitted drops it
-	remedy string
+const needsTrust = "Approve only if you trust your partners."
+
+// newRisk returns a risk whose text is short enough for the first screen.
+func newRisk(topic Topic, text, remedy string) Risk { return Risk{topic, text, text, remedy} }
+
+// caution adds risks that are special to the study.
+func (b *Brief) caution(texts ...string) {
+	for _, text := range texts {
+		b.Risks = append(b.Risks, newRisk(special, text, ""))
+	}
 }
 
-const (
-	omitted          = "-"
-	nearNeedsConsent = "You can withhold your consent if an earlier study used nearly the same patients. That stops only accidents."
-	needsTrust       = "Approve only if you trust your partners."
-)
-
-// riskRules returns the rules for a study's reader. An entry without a rule counts as special, so a new risk is never lost.
-func (s *Study) riskRules(m Members, proposer string) []riskRule {
-	absent, ofProposer := m.Self, omitted
-	if s.isHelper(m) {
-		absent = "a hospital"
+// Possible returns the long texts of all risks.
+func (b Brief) Possible() (texts []string) {
+	for _, r := range b.Risks {
+		texts = append(texts, r.Long)
 	}
-	if m.Self == proposer {
-		ofProposer = ""
-	}
-	_, all := s.smallestSetRange(m.Thresholds)
-	byNoise := s.remedyByNoise(m, proposer)
-
-	rules := []riskRule{
-		{noPrivacyRisk, ofPatients, "From the totals, any member may reconstruct a patient's whole record, above all an unusual one.", byNoise},
-		{standOutRisk, ofPatients, omitted, byNoise},
-		{simplifyRisk, ofPatients, omitted, byNoise},
-		{"chose the model's first weights", ofPatients, "", byNoise},
-		{"chose the model's weights", ofPatients, "", needsTrust},
-		{"cheats in its own numbers", ofPatients, "", needsTrust},
-		{"compares the exact results", ofPatients, "", nearNeedsConsent},
-		{"protects each row", ofPatients, "", "If patients have several rows, your data team can name that column."},
-		{absenceRisk, ofAbsence, "If " + absent + " misses a round, any member can estimate its totals, often almost exactly, and " +
-			"perhaps a patient's outcome.", fmt.Sprintf("%s can make the study wait for all (smallest_set = %d).", proposer, all)},
-		{carryRisk, special, "Comparing two networks of this study can also reveal an absent hospital's totals.\n" +
-			"The line carry = false prevents that.", ""},
-		{leftOutRisk, special, ofProposer, ""},
-		{mergedRisk, special, ofProposer, ""},
-		{"must not side with any", ofCoalitions, "", ""},
-	}
-
-	for _, text := range append([]string{timingRisk}, uncoveredByNoise...) { // no decision of the reader's can change these
-		rules = append(rules, riskRule{text, special, omitted, ""})
-	}
-	if len(m.Others) == 1 { // nobody can collude, and describeCoalition has the sentence on cheating
-		return rules
-	}
-
-	byKeys := s.remedyForCoalitions(m, proposer)
-	noise := describeNoiseCoalition(max(1, s.Colluders), s.exposure(m).smallestCoalition())
-	for _, text := range slices.Concat([]string{"combine their secret shares"}, s.describeCoalition(m), noise) {
-		rules = append(rules, riskRule{text, ofCoalitions, "", byKeys})
-	}
-	return rules
+	return texts
 }
 
-// condenseRisks divides Brief.Possible into the general risks, each with its remedies on further lines, and those that are special.
-func (s *Study) condenseRisks(m Members, proposer string, possible []string) (general, particular []string) {
-	var byTopic [special + 1][]string
-	rules := s.riskRules(m, proposer)
-	for _, entry := range possible {
-		matches := slices.DeleteFunc(slices.Clone(rules), func(r riskRule) bool { return !strings.Contains(entry, r.text) })
-		if len(matches) == 0 {
-			matches = []riskRule{{topic: special}}
+// condense returns the short texts on a topic. A remedy follows the last of those to which it applies.
+func (b Brief) condense(topic Topic) (lines []string) {
+	for _, r := range b.Risks {
+		if r.Topic != topic || r.Short == "" {
+			continue
 		}
-
-		for _, r := range matches {
-			if r.short == omitted {
-				continue
-			}
-			lines := words.Add(byTopic[r.topic], cmp.Or(r.short, entry))
-			if r.remedy != "" { // it follows the last sentence to which it applies
-				lines = append(slices.DeleteFunc(lines, func(line string) bool { return line == r.remedy }), r.remedy)
-			}
-			byTopic[r.topic] = lines
+		lines = words.Add(lines, r.Short)
+		if r.Remedy != "" {
+			lines = append(slices.DeleteFunc(lines, func(line string) bool { return line == r.Remedy }), r.Remedy)
 		}
 	}
-
-	for _, lines := range byTopic[:special] {
-		if lines != nil {
-			general = append(general, strings.Join(lines, "\n"))
-		}
-	}
-	return general, byTopic[special]
+	return lines
 }
 
 // remedyByNoise offers differential privacy, if the study could have it.
-func (s *Study) remedyByNoise(m Members, proposer string) string {
+func (s *Study) remedyByNoise(m Members) string {
 	trial := *s
 	trial.Privacy = &Privacy{Epsilon: 3}
 
@@ -132,7 +87,7 @@ func (s *Study) remedyByNoise(m Members, proposer string) string {
 	if !isPossible {
 		return "Only differential privacy prevents that, and this study cannot have it as it stands."
 	}
-	return proposer + " can prevent that by differential privacy (--privacy), at a cost in accuracy."
+	return m.Proposer + " can prevent that by differential privacy (--privacy), at a cost in accuracy."
 }
 
 // canTrainPrivately reports whether a study with [privacy] could train a network. With --privacy, --outcome writes another call.
@@ -147,7 +102,7 @@ func (s *Study) canTrainPrivately(question string) bool {
 }
 
 // remedyForCoalitions names the first keys with which it would take more hospitals to harm the reader's.
-func (s *Study) remedyForCoalitions(m Members, proposer string) string {
+func (s *Study) remedyForCoalitions(m Members) string {
 	if s.Kind().OnShares() {
 		return needsTrust
 	}
@@ -187,7 +142,7 @@ func (s *Study) remedyForCoalitions(m Members, proposer string) string {
 			if s.Samples() {
 				needed = harmful + 1
 			}
-			return fmt.Sprintf("%s can raise that to %s hospitals (%s).", proposer, words.Number(needed), strings.Join(keys, ", "))
+			return fmt.Sprintf("%s can raise that to %s hospitals (%s).", m.Proposer, words.Number(needed), strings.Join(keys, ", "))
 		}
 	}
 

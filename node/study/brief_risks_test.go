@@ -33,7 +33,7 @@ var approvable = map[string]string{
 
 // settleAmong returns a study as Bern sees it among so many hospitals, or nil if it cannot run there.
 func settleAmong(text string, n int) (*Study, Members) {
-	m := Members{Self: "Bern", Thresholds: protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(protocol.SchemeShamir, n, 0))}}
+	m := Members{Self: "Bern", Proposer: "H1", Thresholds: protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(protocol.SchemeShamir, n, 0))}}
 	for i := range n - 1 {
 		m.Others = append(m.Others, fmt.Sprint("H", i+1))
 	}
@@ -53,13 +53,14 @@ func settleAmong(text string, n int) (*Study, Members) {
 	return s, m
 }
 
-func synopsisOf(t *testing.T, text, proposer string) Brief {
+func synopsisOf(t *testing.T, text, proposer string) Synopsis {
 	t.Helper()
 	s, m := settleAmong(text, 4)
 	if s == nil {
 		t.Fatalf("four hospitals cannot run:\n%s", text)
 	}
-	return s.Synopsis(m, proposer)
+	m.Proposer = proposer
+	return s.Synopsis(m)
 }
 
 func TestEveryStudyHasAtMostThreeRisksWhoseRemediesWork(t *testing.T) {
@@ -82,33 +83,26 @@ func TestEveryStudyHasAtMostThreeRisksWhoseRemediesWork(t *testing.T) {
 }
 
 var (
-	raising = regexp.MustCompile(`H1 can raise that to (\w+) hospitals \((.*)\)\.`)
-	waiting = regexp.MustCompile(`wait for all \((.*)\)\.`)
+	raising = regexp.MustCompile(`H1 can raise that to (\w+) hospitals \((.*?)\)\.`)
+	waiting = regexp.MustCompile(`wait for all \((.*?)\)\.`)
 	remedy  = regexp.MustCompile(`H1 can |[Nn]o setting|Approve only|can withhold|Only differential|data team|must not side`)
 )
 
 func checkRisks(t *testing.T, s *Study, m Members, text string) {
-	b := s.Synopsis(m, "H1")
-	if len(b.Possible) < 1 || len(b.Possible) > 3 {
-		t.Errorf("%d risks: %q", len(b.Possible), b.Possible)
+	b := s.Synopsis(m)
+	if len(b.Risks) < 1 || len(b.Risks) > 3 {
+		t.Errorf("%d risks: %q", len(b.Risks), b.Risks)
 	}
-	for _, risk := range b.Possible {
-		if lines := strings.Split(risk, "\n"); !remedy.MatchString(lines[len(lines)-1]) {
-			t.Errorf("%q does not end with a remedy", risk)
+	for _, lines := range b.Risks {
+		if !remedy.MatchString(lines[len(lines)-1]) {
+			t.Errorf("%q does not end with a remedy", lines)
 		}
 	}
 
 	shown := fmt.Sprint(b)
-	for _, entry := range s.Brief(m).Possible {
-		isSummarised := slices.ContainsFunc([]string{noPrivacyRisk, standOutRisk, simplifyRisk, absenceRisk, leftOutRisk}, func(risk string) bool {
-			return strings.HasPrefix(entry, risk)
-		})
-		want := 1
-		if entry == timingRisk || slices.Contains(uncoveredByNoise, entry) { // these are for --verbose
-			want = 0
-		}
-		if n := strings.Count(shown, entry); !isSummarised && n != want {
-			t.Errorf("the first screen has %q %d times", entry, n)
+	for _, risk := range s.Brief(m).Risks {
+		if n := strings.Count(shown, risk.Short); risk.Long == "" || risk.Short != "" && n != 1 {
+			t.Errorf("the first screen has %q %d times, and the whole text has %q", risk.Short, n, risk.Long)
 		}
 	}
 
@@ -123,7 +117,7 @@ func checkRisks(t *testing.T, s *Study, m Members, text string) {
 		}
 		return mended
 	}
-	if keys := waiting.FindStringSubmatch(shown); keys != nil && with(keys[1]).describeAbsence(m.Thresholds) != nil {
+	if keys := waiting.FindStringSubmatch(shown); keys != nil && with(keys[1]).absenceRisks(m) != nil {
 		t.Errorf("an absence is a risk in spite of %s", keys[1])
 	}
 	if claim := raising.FindStringSubmatch(shown); claim != nil {
@@ -147,11 +141,12 @@ func TestARiskHasTheRemedyThatSuitsItsStudy(t *testing.T) {
 		"helpers = ['h1']\n" + approvable["generated"]:    {notAsItStands, "No setting"},
 		approvable["program"]:                             {byNoise, "misses a round", "three hospitals"},
 		approvable["no table"]:                            {notAsItStands, "misses a round", "three hospitals"},
-		approvable["adaptive"]:                            {"each row", "(smallest_set = 4, colluders = 2)"},
+		approvable["adaptive"]:                            {"weaken the noise.\nChur can raise that to three hospitals (smallest_set = 4, colluders = 2)"},
 		approvable["noisy"]:                               {"No setting"},
 		approvable["question"]:                            {"several studies", "No setting"},
 	} {
-		if got := synopsisOf(t, text, "Chur").Possible; !slices.EqualFunc(got, want, strings.Contains) {
+		has := func(lines []string, part string) bool { return strings.Contains(strings.Join(lines, "\n"), part) }
+		if got := synopsisOf(t, text, "Chur").Risks; !slices.EqualFunc(got, want, has) {
 			t.Errorf("%s\ngot %q, want risks with %q", text, got, want)
 		}
 	}
@@ -170,7 +165,13 @@ func TestWhatIsSpecialToAStudyStaysInItsSynopsis(t *testing.T) {
 		{approvable["mean"], "Chur", "nnet(weight ~ age, missing = mean)", true},
 		{approvable["generated"], "Bern", leftOutRisk, true},
 		{approvable["generated"], "Chur", leftOutRisk, false},
-		{approvable["adaptive"], "Chur", "Epsilon = 3", true},
+		{approvable["adaptive"], "Chur", "differential privacy, epsilon = 3)", true},
+		{approvable["adaptive"], "Chur", "is protected less (epsilon = 6.6)", true},
+		{approvable["adaptive"], "Chur", "does not cover the dictionary", true},
+		{approvable["adaptive"], "Chur", "does not hide", false},
+		{approvable["adaptive"] + "delta = 1e-4\n", "Chur", "delta = 0.0001", true},
+		{approvable["noisy"], "Chur", "is protected less (epsilon = 6.6)", true},
+		{approvable["private"], "Chur", "is protected less.", true}, // four times rho does not hold for sampled steps
 		{approvable["program"], "Chur", "A malicious program", true},
 		{approvable["program"], "Chur", "The program decides", true},
 		{"scheme = 'paillier'\n" + approvable["program"], "Chur", "only encrypted (Paillier). Only totals over 3 or more hospitals", true},
@@ -184,14 +185,11 @@ func TestWhatIsSpecialToAStudyStaysInItsSynopsis(t *testing.T) {
 	s, err := Parse([]byte(asks(`population = "cohort"`, "lm(weight ~ age)")), func(string) ([]byte, error) { return []byte(layered), nil })
 	require.NoError(t, err)
 	_, m := settleAmong("", 4)
-	if got, want := s.Synopsis(m, "Chur").Items, s.Brief(m).Items[2:]; !slices.Equal(got, want) || len(got) == 0 {
+	if got, want := s.Synopsis(m).Items, s.Brief(m).Items[2:]; !slices.Equal(got, want) || len(got) == 0 {
 		t.Errorf("beside the question's own, the study reads %q, want %q", got, want)
 	}
 	if got := synopsisOf(t, asks("", "nnet(I(age > 86) ~ sex)"), "Chur").Items; len(got) > 0 {
 		t.Errorf("the question names all that it reads, but the synopsis adds %q", got)
-	}
-	if _, particular := s.condenseRisks(m, "Chur", []string{"A risk without a rule."}); len(particular) != 1 {
-		t.Errorf("a new risk becomes %q", particular)
 	}
 }
 

@@ -8,58 +8,64 @@ import (
 	"consilium/model/formula"
 	"consilium/model/nnetcall"
 	"consilium/model/plain"
+	"consilium/model/table"
 	"consilium/protocol"
 )
 
-// Synopsis returns the part of [Study.Brief] that an approver sees first. proposer is a name as in m. The fields differ so:
-//
-//   - Items has only the variables that Questions does not name.
-//   - Leaves says what protects the patients, in lines.
-//   - Possible has at most three general risks, the gravest first, each with its remedy on a further line.
-//   - Exact has only what is special to the study. Its risks come first, under the name "Caution".
-func (s *Study) Synopsis(m Members, proposer string) Brief {
-	b := s.Brief(m)
-	b.Items = slices.DeleteFunc(b.Items, s.isNamedIn(b.Questions))
-	protection := s.describeProtection(m, b.Leaves)
+// Synopsis is the part of a [Brief] that an approver sees first.
+type Synopsis struct {
+	Items      []string // the variables that the questions do not name
+	Protection []string
+	Seen       []string
+	Facts      []Fact     // what is special to the study; such risks come first, under the name "Caution"
+	Risks      [][]string // at most three general ones, the gravest first, each with its remedies
+}
 
-	b.Seen = slices.DeleteFunc(b.Seen, func(line string) bool { // the protection says both
-		return line == noiseSeen || strings.HasPrefix(line, "All of this over") && strings.HasSuffix(line, " hospitals together.")
-	})
-	for i := range b.Seen {
-		b.Seen[i] = strings.TrimSuffix(b.Seen[i], " "+smallCountsSeen)
+const exactQuestion = "Exact question"
+
+// Synopsis describes the study to the people of m.Self in one screen.
+func (s *Study) Synopsis(m Members) Synopsis {
+	b := s.outline(m)
+	short := Synopsis{
+		Items:      slices.DeleteFunc(b.Items, s.isNamedIn(b.Questions)),
+		Protection: append(s.describeProtection(m, b), b.condense(beyondNoise)...),
+		Seen:       append(b.Seen, published),
+		Facts:      []Fact{{"Caution", b.condense(special)}},
+	}
+	if !s.isAdaptive() || s.Colluders > 0 { // the default training has the default quorum, whose worth is among the risks
+		short.Protection = append(short.Protection, s.describeQuorum(m)...)
+	}
+	for topic := range special {
+		if lines := b.condense(topic); lines != nil {
+			short.Risks = append(short.Risks, lines)
+		}
 	}
 
 	call, _ := nnetcall.Only(s.questionTexts())
 	if call.IsGenerated() && !s.Kind().OnShares() { // in place of the lines on the results and on the totals
-		b.Seen = slices.Replace(b.Seen, 0, 2, "The totals of each round, the model, and how well it predicts.")
+		short.Seen = append([]string{"Each round's totals, and the model, which may be published."}, b.Seen[2:]...)
+	}
+	if s.Asks() && len(s.Helpers) > 0 {
+		short.Seen = append(short.Seen, s.describePopulation(m))
 	}
 
-	var cautions []string
-	b.Possible, cautions = s.condenseRisks(m, proposer, b.Possible)
-	facts := []Fact{{"Caution", cautions}}
 	for _, f := range b.Exact {
-		switch f.Name {
-		case "Privacy": // its first line has ε and δ
-			protection = append(protection, f.Lines[0])
-		case "Items":
-			facts = append(facts, Fact{f.Name, slices.DeleteFunc(f.Lines, isOrdinaryItem)})
-		case "Questions", "Shown to all":
-			if !call.IsGenerated() {
-				facts = append(facts, f)
-			} else if f.Code() && call.Outcome.Kind != formula.Name { // the question in words may have only its variables
-				facts = append(facts, Fact{"Outcome", []string{call.Outcome.String()}})
-			}
-		case "Numbers sent": // further lines have the cost between two hospitals
-			facts = append(facts, Fact{"Takes", f.Lines[1:]})
-		case "Protection":
-		default:
-			facts = append(facts, f)
+		switch {
+		case f.Name == "Items":
+			f.Lines = s.defineItems(func(v *table.Variable) bool { return v.Text || v.File != nil || v.Value != nil })
+		case f.Name == "Numbers sent": // further lines have the cost between two hospitals
+			f = Fact{"Takes", f.Lines[1:]}
+		case f.Code() && !call.IsGenerated():
+			f.Name = exactQuestion
+		case f.Code() && call.Outcome.Kind != formula.Name: // the question in words may have only its variables
+			f = Fact{"Outcome", []string{call.Outcome.String()}}
+		case f.Code(), f.Name == "Privacy", f.Name == "Shown to all" && call.IsGenerated():
+			continue
 		}
+		short.Facts = append(short.Facts, f)
 	}
-
-	b.Leaves = strings.Join(append(protection, s.describeQuorum(m)...), "\n")
-	b.Exact = slices.DeleteFunc(facts, func(f Fact) bool { return len(f.Lines) == 0 })
-	return b
+	short.Facts = slices.DeleteFunc(short.Facts, func(f Fact) bool { return len(f.Lines) == 0 })
+	return short
 }
 
 func (s *Study) questionTexts() (texts []string) {
@@ -90,18 +96,13 @@ func (s *Study) isNamedIn(sentences []string) func(label string) bool {
 	return func(label string) bool { return slices.Contains(named, label) && strings.Contains(all, label) }
 }
 
-// isOrdinaryItem reports whether a variable's definition has no more than its range or its levels.
-func isOrdinaryItem(definition string) bool {
-	return !slices.ContainsFunc([]string{freeTextMark, fileMark, calculatedMark}, func(mark string) bool { return strings.Contains(definition, mark) })
-}
-
-// describeProtection says in which form a hospital's numbers leave it, and what is revealed of them. leaves is Brief.Leaves.
-func (s *Study) describeProtection(m Members, leaves string) []string {
+// describeProtection says in which form a hospital's numbers leave it, and what is revealed of them.
+func (s *Study) describeProtection(m Members, b Brief) []string {
 	if s.Kind().OnShares() || s.isHelper(m) {
-		return []string{leaves}
+		return []string{b.Leaves}
 	}
 
-	form := "as secret shares, which mean nothing alone"
+	form := "as secret shares"
 	switch {
 	case s.Scheme == protocol.SchemeMasked:
 		form = "under random masks, which cancel out in the total"
@@ -114,11 +115,15 @@ func (s *Study) describeProtection(m Members, leaves string) []string {
 	}
 
 	lines := []string{fmt.Sprintf("%s's numbers leave it only %s. Only totals over %s are opened.", m.Self, form, s.describeCoverage(m))}
-	if _, further, has := strings.Cut(leaves, ". "); has { // its first sentence is about those totals
-		lines = append(lines, further)
+	if b.Remark != "" && !s.isAdaptive() {
+		lines = append(lines, b.Remark)
 	}
-	if s.Privacy != nil {
-		lines = append(lines, "The totals contain noise (differential privacy). It limits what anybody can learn about one patient.")
+	if p := s.Privacy; p != nil {
+		guarantee := fmt.Sprint("epsilon = ", p.Epsilon)
+		if p.Delta != 0 && p.Delta != DefaultDelta {
+			guarantee += fmt.Sprint(", delta = ", p.Delta)
+		}
+		lines = append(lines, "Noise limits what they reveal about one patient (differential privacy, "+guarantee+").")
 	}
 	return lines
 }

@@ -104,7 +104,7 @@ func TestApproversReadTheCoalitionThatHolds(t *testing.T) {
 
 		k := s.RoundThresholds(c.roster).Openings()
 		brief := s.Brief(Members{Self: "Dresden", Others: make([]string, c.roster.Parties-1), Thresholds: c.roster})
-		for _, text := range []string{strings.Join(brief.Possible, " "), s.Secrecy(c.roster, k, k-1)} {
+		for _, text := range []string{strings.Join(brief.Possible(), " "), s.Secrecy(c.roster, k, k-1)} {
 			qualifies := strings.Contains(text, "are lost") || strings.Contains(text, "second study")
 			if qualifies != (c.says != "") || !strings.Contains(text, c.says) {
 				t.Errorf("%+v: approvers read %q, want %q for\n%s", c.roster, text, c.says, c.text)

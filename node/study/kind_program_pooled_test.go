@@ -39,7 +39,7 @@ func namesPooled(s *Study) bool {
 	var b Brief
 	plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 4, Dropouts: 1})
 	if err == nil {
-		s.briefPlan(plan, 3, &b)
+		s.briefPlan(plan, fourMembers, &b)
 	}
 	return strings.Contains(strings.ToLower(fmt.Sprint(b.Exact)), "averages of [age")
 }

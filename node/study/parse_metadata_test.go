@@ -59,8 +59,8 @@ func TestBrief(t *testing.T) {
 		"Only numbers that go into totals over all four hospitals. No patient's record leaves Dresden.",
 		"If Aachen, Bern and Chur combine their own numbers, they can work out Dresden's totals.",
 	} {
-		if !strings.Contains(b.Leaves+strings.Join(b.Possible, " "), want) {
-			t.Errorf("%q is missing in %q and %q", want, b.Leaves, b.Possible)
+		if !strings.Contains(b.Leaves+" "+b.Remark+strings.Join(b.Possible(), " "), want) {
+			t.Errorf("%q is missing in %q and %q", want, b.Leaves, b.Possible())
 		}
 	}
 	if len(b.Questions) != 1 || !strings.HasPrefix(b.Questions[0], "How do ") || len(b.Items) != 2 {

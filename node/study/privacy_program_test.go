@@ -74,7 +74,7 @@ func TestApproversReadWhatPrivacyTrusts(t *testing.T) {
 	four := protocol.Thresholds{Parties: 4, Dropouts: 1}
 	b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Chur", "Dresden"}, Thresholds: four})
 
-	all := strings.Join(append(b.Seen, b.Possible...), " ")
+	all := strings.Join(append(b.Seen, b.Possible()...), " ")
 	for _, fact := range b.Exact {
 		all += strings.Join(fact.Lines, " ")
 	}

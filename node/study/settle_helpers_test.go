@@ -48,8 +48,8 @@ func TestBriefOfAnAnswer(t *testing.T) {
 	require.NoError(t, err)
 	b := s.Brief(Members{Self: "Bern", Others: []string{"Aachen", "Uni"}, Thresholds: three})
 	if !strings.Contains(b.Leaves, "The records of Bern's patients, split into secret shares") ||
-		!strings.Contains(b.Possible[0], "they can work out Bern's records") {
-		t.Errorf("%q, %q", b.Leaves, b.Possible)
+		!strings.Contains(b.Possible()[0], "they can work out Bern's records") {
+		t.Errorf("%q, %q", b.Leaves, b.Possible())
 	}
 }
 
@@ -72,7 +72,7 @@ func TestBriefOfHelpers(t *testing.T) {
 			m.Others = []string{"Aachen", "Bern"}
 		}
 		b := s.Brief(m)
-		text := strings.Join(append(append([]string{b.Leaves}, b.Seen...), b.Possible...), "\n")
+		text := strings.Join(append(append([]string{b.Leaves}, b.Seen...), b.Possible()...), "\n")
 		for _, sentence := range want {
 			if !strings.Contains(text, sentence) {
 				t.Errorf("%s does not read %q:\n%s", self, sentence, text)

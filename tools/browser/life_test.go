@@ -114,7 +114,7 @@ func TestLife(t *testing.T) {
 	dresden := f.enter(anna, "dresden", "Anna Weber")
 	look(t, anna, "now", dresden+"/")
 	do(t, anna, "reads", tabTo("Read and decide"), chromedp.KeyEvent(kb.Enter), says("does Dresden take part?"),
-		says("All 390 patients. Length of stay is missing for 1."), says("+49 241 555 0100"), says("No patient's record leaves Dresden."))
+		says("390 of 390 patients."), says("of stay is missing for 1."), says("+49 241 555 0100"), says("No patient's record leaves Dresden."))
 	f.until("Documents +Ethics vote, 212 kB\n", "study", "show", "readmission", "--home", f.home("dresden"))
 	look(t, anna, "decide", "")
 	do(t, anna, "wants to reject", tabTo("Reject …"), chromedp.KeyEvent(kb.Enter), says("Reject this study for all four hospitals?"))
