@@ -23,19 +23,19 @@ var comparedMetrics = []struct{ name, label string }{
 	{"accuracy", "accuracy"}, {"auc", "AUC"}, {"concordance", "concordance"}, {"mse", "MSE"}, {"r.squared", "R²"},
 }
 
-// compareAlone returns a table of the only question's network, trained at each hospital alone and by all together. It returns "" for a
+// compareAlone returns a table of the only question's network, trained at each hospital alone and by all together. It is empty for a
 // network that has no such baselines: the noise of DP-SGD is sized for the federation, and a large one would take too long.
-func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
+func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) modelComparison {
 	if r.comparePrivately != nil {
 		return r.comparePrivately(ctx, r.known)
 	}
 	if r.Noise || r.Training == nil || ask.Questions.Weights() > reference.MaxComparedWeights {
-		return ""
+		return modelComparison{}
 	}
 	network := ask.Questions.Cached(ask.Tables...)
 	joint, isTested := network.EvaluatePooled(r.known, ask.Tables...)[0]
 	if !isTested {
-		return ""
+		return modelComparison{}
 	}
 
 	unit := "patient"
@@ -50,7 +50,7 @@ func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
 		examples := network.EvaluateHere(r.known, own)[0].Examples
 		total += examples
 		rows = append(rows, []string{ask.Names[i] + " alone", words.Thousands(examples)})
-		models = append(models, alone.EvaluatePooled(reference.Train(ctx, alone, own), ask.Tables...)[0])
+		models = append(models, alone.EvaluatePooled(alone.TrainAlone(ctx, own), ask.Tables...)[0])
 	}
 	examples := meanExamples(r.Training[0])
 	rows = append(rows, []string{"all together", words.Thousands(examples)})
@@ -60,7 +60,14 @@ func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) string {
 	if examples < total {
 		caption += fmt.Sprintf(" (a round of training had %s of the %s, on average)", words.Thousands(examples), words.Count(total, unit))
 	}
-	return comparisonText(caption, rows) + paragraph(ask.describeBetterAlone(models, joint))
+	return modelComparison{caption, rows, ask.describeBetterAlone(models, joint)}
+}
+
+func (c modelComparison) text() string {
+	if c.Rows == nil {
+		return ""
+	}
+	return comparisonText(c.Caption, c.Rows) + paragraph(c.Note)
 }
 
 // describeBetterAlone names the hospital whose own model is clearly better than the joint one, or returns "". alone has a model for
@@ -122,18 +129,25 @@ func meanExamples(training curve.Report) int {
 func (r *AskReport) modelText(d *table.Dictionary) string {
 	answer := r.Answers[0]
 	remarks := answer.NoteFacts.OnRun(answer.Note)
-	if r.comparison != "" { // which has test patients, and says that the saved model has none
+	if r.comparison.Rows != nil { // which has test patients, and says that the saved model has none
 		remarks = strings.Replace(remarks, " "+result.Untested, "", 1)
 	}
 	answer.Note = ""
 	result := strings.Replace(report.Text(answer, d), answer.Question+"\n", "", 1)
-	text := r.checkText() + r.runText() + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.comparison
+	text := r.checkText() + r.runText() + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.comparison.text()
 
 	cautions := []string{remarks}
 	for _, training := range r.Training {
 		cautions = slices.Concat(cautions, training.Unjudged, training.RemarkCautions())
 	}
-	return text + paragraph(strings.Join(cautions, "\n")) + paragraph(r.caveat)
+	return text + paragraph(strings.Join(cautions, "\n")) + r.closingCaveat()
+}
+
+func (r *AskReport) closingCaveat() string {
+	if !r.endsWithCaveat {
+		return ""
+	}
+	return paragraph(r.caveat)
 }
 
 // paragraph sets a text off by a blank line, unless it is empty.

@@ -17,24 +17,24 @@ import (
 )
 
 // comparePrivately is compareAlone for a network with adaptive = TRUE, whose final state is saved. It adds the exact model of all
-// hospitals. It returns "" for other questions.
-func (q *questions) comparePrivately(ctx context.Context, saved analysis.Known) string {
+// hospitals. It is empty for other questions.
+func (q *questions) comparePrivately(ctx context.Context, saved analysis.Known) modelComparison {
 	exact := q.exactNetwork()
 	if exact == nil || exact.Weights() > reference.MaxComparedWeights {
-		return ""
+		return modelComparison{}
 	}
 
 	_, test := reference.Split(q.Tables)
 	private, isTrained := q.private.EvaluateLearned(saved, test)
 	if !isTrained {
-		return ""
+		return modelComparison{}
 	}
 
 	exact = exact.Cached(q.Tables...).Baseline()
 	known := reference.Train(ctx, exact, q.Tables...)
 	joint, isTested := exact.EvaluatePooled(known, q.Tables...)[0]
 	if !isTested {
-		return ""
+		return modelComparison{}
 	}
 
 	unit := "patient"
@@ -48,14 +48,14 @@ func (q *questions) comparePrivately(ctx context.Context, saved analysis.Known) 
 		examples := exact.EvaluateHere(known, own)[0].Examples
 		total += examples
 		rows = append(rows, []string{q.Names[i] + " alone", words.Thousands(examples)})
-		models = append(models, exact.EvaluatePooled(reference.Train(ctx, exact, own), q.Tables...)[0])
+		models = append(models, exact.EvaluatePooled(exact.TrainAlone(ctx, own), q.Tables...)[0])
 	}
 	rows = append(rows, []string{"all together, exact", words.Thousands(total)})
 	rows = append(rows, []string{"all together, private", words.Thousands(total + private.Tested)})
 	addMetrics(rows, append(models, joint, private))
 
-	return comparisonText(fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, "test "+unit)), rows) +
-		"The last row is the saved model. It has learned from all patients, so each is scored without their own influence.\n"
+	return modelComparison{fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, "test "+unit)), rows,
+		"The last row is the saved model. It has learned from all patients, so each is scored without their own influence."}
 }
 
 // exactNetwork returns the network of an adaptive call as --exact would train it, or nil.

@@ -8,15 +8,32 @@ import (
 	"consilium/model/curve"
 )
 
+// modelComparison is the table of each hospital alone, and all together. Its first row is the head. The zero value has no table.
+type modelComparison struct {
+	Caption string
+	Rows    [][]string
+	Note    string
+}
+
 var demoPreface = template.Must(template.New("preface").Parse(`
 <p>{{.Caveat}}</p>
-{{- with .Rows}}
+{{- if .Rows}}
 <section class="card answer"><h2>Each hospital alone, and all together</h2>
-<div class="scroll" tabindex="0" role="region" aria-label="{{$.Caption}}"><table><caption>{{$.Caption}}</caption>
-<thead><tr><td></td>{{range slice (index . 0) 1}}<th scope="col">{{.}}</th>{{end}}</tr></thead>
-<tbody>{{range slice . 1}}<tr><th scope="row">{{index . 0}}</th>{{range slice . 1}}<td>{{.}}</td>{{end}}</tr>{{end}}</tbody>
-</table></div></section>
+<div class="scroll" tabindex="0" role="region" aria-label="{{.Caption}}"><table><caption>{{.Caption}}</caption>
+<thead><tr><td></td>{{range slice (index .Rows 0) 1}}<th scope="col">{{.}}</th>{{end}}</tr></thead>
+<tbody>{{range slice .Rows 1}}<tr><th scope="row">{{index . 0}}</th>{{range slice . 1}}<td>{{.}}</td>{{end}}</tr>{{end}}</tbody>
+</table></div>{{with .Note}}<p class="hint">{{.}}</p>{{end}}</section>
 {{- end}}`))
+
+// preface renders the table for the top of a page. A page is what gets passed on, so it repeats the caveat, which names a test key.
+func (c modelComparison) preface(caveat string) (template.HTML, error) {
+	var b strings.Builder
+	err := demoPreface.Execute(&b, map[string]any{"Caveat": caveat, "Caption": c.Caption, "Rows": c.Rows, "Note": c.Note})
+	return template.HTML(b.String()), err // the template has escaped it
+}
+
+// Preface returns what a demo adds to the pages of its answers.
+func (r *AskReport) Preface() (template.HTML, error) { return r.comparison.preface(r.caveat) }
 
 // WritePage writes report.html into a folder, with each hospital alone against all together, the learning curves and who was in
 // which round, and the curves as CSV files. It writes nothing for a run that ended without a model.
@@ -25,13 +42,11 @@ func (r *DemoReport) WritePage(folder string) error {
 		return nil
 	}
 
-	// The page is what gets passed on, so it repeats the caveat of the text, which names a test key.
 	text := &demoText{DemoReport: r}
 	caption, rows := text.comparisonTable()
-	var preface strings.Builder
-	err := demoPreface.Execute(&preface, map[string]any{"Caveat": text.caveat(), "Caption": caption, "Rows": rows})
+	preface, err := modelComparison{Caption: caption, Rows: rows}.preface(text.caveat())
 	if err == nil {
-		err = curve.WriteWithPreface(folder, "demo", template.HTML(preface.String()), r.training)
+		err = curve.WriteWithPreface(folder, "demo", preface, r.training)
 	}
 	if err == nil {
 		r.page = filepath.Join(folder, curve.PageFile)

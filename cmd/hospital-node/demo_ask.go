@@ -153,9 +153,14 @@ func writeTemporaryStudy(files map[string][]byte) (folder string, err error) {
 }
 
 // saveAnswers writes the same files as run, and how the answers were computed.
-func saveAnswers(dir string, r *testnet.AskReport, page reports.Page) error {
+func saveAnswers(dir string, r *testnet.AskReport, page reports.Page) (err error) {
 	page.Trainings = r.Training
-	err := errors.Join(results.Answers(dir, page), results.Networks(dir, r.Networks), curve.Write(dir, page.Name, r.Training))
+	if page.Preface, err = r.Preface(); err != nil {
+		return err
+	}
+
+	err = errors.Join(results.Answers(dir, page), results.Networks(dir, r.Networks),
+		curve.WriteWithPreface(dir, page.Name, page.Preface, r.Training))
 	if err != nil {
 		return err
 	}

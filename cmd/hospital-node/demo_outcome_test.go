@@ -96,7 +96,11 @@ func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
 	w := newWorkspace(t, "guide")
 	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model")
 	w.expect(printed, "Training a regression", "32 sums", "22 were training steps", "estimated through noise", "bern alone", "The last row is the saved model")
-	w.expect(w.read("model/index.html"), "estimated through noise from the training patients")
+	w.expect(w.read("model/index.html"), "A regression predicts readmitted = yes with an AUC of", "estimated through noise from the training patients")
+	for _, page := range []string{"model/index.html", "model/report.html"} {
+		w.expect(w.read(page), "epsilon = 8, delta = 1e-05", "all together, private", "Choosing a threshold")
+	}
+	w.expect(w.read("model/model-1.json"), `"epsilon": 8`)
 	for _, untrue := range []string{"The remedies are", "All other rounds wait", "No patient was held back"} {
 		if strings.Contains(printed, untrue) {
 			t.Errorf("a private demo prints %q:\n%s", untrue, printed)

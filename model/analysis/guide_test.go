@@ -61,3 +61,31 @@ func TestTheGuideEndsWithAWin(t *testing.T) {
 		}
 	}
 }
+
+// Chur's network starts on a plateau. A training that ends as soon as its loss seems settled leaves it with a mean AUC of 0.80 here.
+func TestAHospitalsOwnNetworkGetsAFairChance(t *testing.T) {
+	long.SkipIfShort(t)
+
+	folder := filepath.Join("..", "..", "examples", "guide")
+	d, err := table.ReadDictionary(filepath.Join(folder, "dictionary.toml"))
+	require.NoError(t, err)
+	rows, _, err := table.Open(t.Context(), &table.Mapping{File: "chur.csv", Folder: folder}, d)
+	require.NoError(t, err)
+	q := question(t, `nnet(readmitted ~ ., decay = 2.5, hidden = 8, optimiser = "carried-lbfgs")`, Context{Dictionary: d})
+
+	seeds := []uint64{0, 1, 2, 5, 9}
+	mean := 0.0
+	for _, seed := range seeds {
+		random := rand.New(rand.NewPCG(seed, 0))
+		rows.HeldBack = make([]bool, rows.Rows)
+		for i := range rows.HeldBack {
+			rows.HeldBack[i] = random.Float64() < 0.2
+		}
+		own, _ := Together{q}.ScoreAlone(t.Context(), rows)
+		mean += own.AUC[0].Estimate / float64(len(seeds))
+	}
+	t.Logf("mean AUC %.3f", mean)
+	if !(mean >= 0.84) {
+		t.Errorf("Chur alone has a mean AUC of %.3f, want at least 0.84", mean)
+	}
+}

@@ -95,7 +95,7 @@ func TestSameBitsBesideAHeap(t *testing.T) {
 	require.NoError(t, err)
 
 	digest := sha256.Sum256(state)
-	if got, want := hex.EncodeToString(digest[:8]), "0b0c1f77e829bc55"; got != want {
+	if got, want := hex.EncodeToString(digest[:8]), "71dc3b6026b7efd1"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 }

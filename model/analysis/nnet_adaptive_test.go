@@ -461,7 +461,7 @@ func TestTheChosenUnitsSurviveTheModelFile(t *testing.T) {
 		if mse, stated := a.Glance["mse"]; stated && !(math.Abs(float64(mse)/ofNetwork-1) <= 0.2) {
 			t.Errorf("the stated squared error is %v, want about %v", mse, ofNetwork)
 		}
-		for _, want := range []string{"Curves: age", "age with marker", "(epsilon = 3)"} {
+		for _, want := range []string{"Curves: age", "age with marker", "(epsilon = 3, delta = 1e-05)"} {
 			if !strings.Contains(a.Note, want) {
 				t.Errorf("%s: the note %q lacks %q", outcome, a.Note, want)
 			}
@@ -496,7 +496,7 @@ func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
 		require.NoError(t, err)
 		digest.Write(state)
 	}
-	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "10a44c6d25fcc477"; got != want {
+	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "1ae0fd6dfb2dcaee"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 }

@@ -27,10 +27,20 @@ func (t Together) Baseline() Together {
 
 func (q *Question) isBaseline() bool { return q.network() != nil && q.network().IsBaseline }
 
-// ScoreAlone trains the first classifying network on this hospital's patients alone, and evaluates it on the hospital's test patients. It
-// reports false if there is no such network, or its training fails.
+// TrainAlone trains the first question's network on one hospital's patients, for [Together.EvaluatePooled] of the Baseline. It returns
+// nil if the training fails.
+func (t Together) TrainAlone(ctx context.Context, rows *table.Table) Known {
+	state := t[0].network().TrainAlone(ctx, t[0].usable(rows))
+	if p, isTrained := t[0].network().Baseline().Progress(state); !isTrained || p.Refused {
+		return nil
+	}
+	return t.With(Known{}, 0, Known(state))
+}
+
+// ScoreAlone trains the first network that classifies or has adaptive = TRUE on this hospital's patients alone. It evaluates that on the
+// hospital's test patients, or by cross-validation. It reports false if there is no such network, or its training fails.
 func (t Together) ScoreAlone(ctx context.Context, rows *table.Table) (scored curve.Scored, ok bool) {
-	if i := slices.IndexFunc(t, (*Question).classifiesBySums); i >= 0 {
+	if i := slices.IndexFunc(t, (*Question).hasBaseline); i >= 0 {
 		scored = t[i].network().ScoreAlone(ctx, t[i].usable(rows))
 		scored.Question = i + 1
 	}
@@ -39,7 +49,7 @@ func (t Together) ScoreAlone(ctx context.Context, rows *table.Table) (scored cur
 
 // ScoreChosen is ScoreAlone for the network that all hospitals have trained.
 func (t Together) ScoreChosen(known Known, rows *table.Table) curve.Scored {
-	i := slices.IndexFunc(t, (*Question).classifiesBySums)
+	i := slices.IndexFunc(t, (*Question).hasBaseline)
 	if i < 0 {
 		return curve.Scored{}
 	}
@@ -49,7 +59,7 @@ func (t Together) ScoreChosen(known Known, rows *table.Table) curve.Scored {
 	return q.network().ScoreChosen(own, q.usable(q.contributed(rows)))
 }
 
-func (q *Question) classifiesBySums() bool {
+func (q *Question) hasBaseline() bool {
 	n := q.network()
-	return n != nil && n.Classifies() && !n.OnShares
+	return n != nil && (n.Classifies() || n.Adaptive != nil) && !n.OnShares
 }

@@ -7,6 +7,7 @@ import (
 	"consilium/model/analysis/internal/nnet"
 	"consilium/model/curve"
 	"consilium/model/fitted"
+	"consilium/model/privacy"
 	"consilium/model/table"
 )
 
@@ -25,8 +26,9 @@ type Training struct {
 	BestRound    int    // of Model
 	StoppedEarly bool
 
-	fullest  bool          // see curve.Rule
-	progress nnet.Progress // has the rest of the report
+	fullest   bool               // see curve.Rule
+	progress  nnet.Progress      // has the rest of the report
+	guarantee *privacy.Guarantee // nil without noise
 
 	Model *fitted.Model // nil if a model file cannot hold a term, such as a spline
 	Last  *fitted.Model // nil if that is Model
@@ -47,15 +49,16 @@ func (t Together) Trainings(known Known) (all []Training) {
 			continue
 		}
 
+		guarantee := nnet.GuaranteeOf(own)
 		finish := func(m *fitted.Model) *fitted.Model {
 			rows := &Rows{Used: int(own.Scalar(engine.KeyRows)), Patients: int(own.Scalar(keyPatients))}
-			return q.finish(Answer{Model: m, Rows: rows}, int(own.Scalar(engine.KeyStrata))).Model
+			return q.finish(Answer{Model: m, Rows: rows, Privacy: guarantee}, int(own.Scalar(engine.KeyStrata))).Model
 		}
 		rule := n.Resumed(own).Rule
 		all = append(all, Training{
 			Question: i, Title: q.Title, Metrics: p.Metrics, Curve: p.Points, Rounds: n.Rounds,
 			Best: rule.Metric, Least: rule.Least, Patience: rule.Patience, BestRound: p.BestRound, StoppedEarly: p.StoppedEarly,
-			Model: finish(p.Best), Last: finish(p.Last), Other: finish(p.Other), fullest: rule.Fullest, progress: p,
+			Model: finish(p.Best), Last: finish(p.Last), Other: finish(p.Other), fullest: rule.Fullest, progress: p, guarantee: guarantee,
 		})
 	}
 
@@ -76,6 +79,7 @@ func (t Training) Report() (curve.Report, bool) {
 	r.Unequal = p.Unequal
 	r.Metrics = append([]string{}, t.Metrics...)
 	r.Estimated = p.Estimated
+	r.Privacy = t.guarantee
 	r.Rounds = t.Rounds
 	r.MaySettle = p.MaySettle
 	r.UnlearnedNumbers = p.Unlearned

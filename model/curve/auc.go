@@ -2,9 +2,13 @@ package curve
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 )
+
+// z95 is the number of standard errors in half a 95 % interval.
+var z95 = math.Sqrt2 * math.Erfinv(0.95)
 
 // AUC describes the precision of the chosen model's area under the ROC curve, over the test examples of all hospitals. Hospitals cannot
 // pool single scores, so it is computed from counts in bins of scores. Bounds covers the error of that binning, and Interval both that
@@ -18,6 +22,17 @@ type AUC struct {
 	Interval  [2]float64 `json:"conf.int,omitzero"`
 	Widened   bool       `json:"widened,omitempty"`   // sampling alone would give a narrower interval
 	Dependent bool       `json:"dependent,omitempty"` // some patient has several test examples
+}
+
+// NoisyAUC returns an AUC that was estimated from a histogram of the training examples' scores, whose counts have noise of some standard
+// deviation. That adds to the sampling variance. The interval is lengthened upwards because wide bins understate an AUC, and downwards
+// because the choice of features overstates it. The constants were chosen in simulations.
+func NoisyAUC(estimate, events, others, noise float64) AUC {
+	const noiseWeight, overstated, understated = 0.7, 0.01, 0.03
+
+	ofNoise := noise * math.Sqrt(noiseWeight*(1/(events*events)+1/(others*others)))
+	margin := z95 * math.Hypot(standardErrorOfAUC(estimate, events, others), ofNoise)
+	return AUC{Metric: "auc", Estimate: estimate, Interval: [2]float64{max(0, estimate-margin-overstated), min(1, estimate+margin+understated)}}
 }
 
 func (a AUC) name() string {

@@ -13,13 +13,18 @@ import (
 	"consilium/internal/base/words"
 )
 
-// This file compares the joint model with one that a hospital has trained alone, on that hospital's test patients.
+// This file compares the joint model with one that a hospital has trained alone, on that hospital's test patients, or on all its
+// patients if the training has held nobody back.
+
+// estimatedMargin is what the interval of a difference has to clear without test patients. The joint model is then favoured: its
+// correction for overfitting is approximate, and cross-validation trains the hospital's own model on a part of its patients.
+const estimatedMargin = 0.04
 
 // Scored is a classifier's evaluation on one hospital's test examples. It has patients' values, and is never stored.
 type Scored struct {
 	Question int // its number in the study, from 1
 	Point
-	Scores, Labels []float64 // by example; nil unless the outcome is binary
+	Scores, Labels []float64 // log-odds and outcomes by example; nil unless the outcome is binary
 	IsDependent    bool      // some patient has several examples
 }
 
@@ -31,6 +36,10 @@ type Comparison struct {
 	Difference float64    `json:"difference,omitzero"`
 	Interval   [2]float64 `json:"conf.int,omitzero"`   // 95 %, of Difference; zero if Dependent is set
 	Dependent  bool       `json:"dependent,omitempty"` // some patient has several test examples
+
+	// Observed counts the events among those examples, and Expected adds up the risks that the result gives them.
+	Observed int     `json:"observed,omitzero"`
+	Expected float64 `json:"expected,omitzero"`
 }
 
 // Compare returns the figures of both models, for [Report.SetAlone].
@@ -40,7 +49,10 @@ func Compare(joint, alone Scored) Own {
 		return own
 	}
 
-	own.Comparison = &Comparison{}
+	own.Comparison = &Comparison{Observed: int(floats.Sum(joint.Labels))}
+	for _, score := range joint.Scores {
+		own.Comparison.Expected += 1 / (1 + math.Exp(-score))
+	}
 	if len(joint.AUC) == 0 || len(alone.AUC) == 0 || min(joint.AUC[0].Events, joint.AUC[0].Others) < minOfEachLabel {
 		return own
 	}
@@ -50,7 +62,7 @@ func Compare(joint, alone Scored) Own {
 	c.AUC = joint.AUC[0].Estimate
 	c.Difference = c.AUC - own.Alone["auc"]
 	if c.Dependent = joint.IsDependent; !c.Dependent {
-		margin := math.Sqrt2 * math.Erfinv(0.95) * math.Sqrt(delongVariance(joint.Scores, alone.Scores, joint.Labels))
+		margin := z95 * math.Sqrt(delongVariance(joint.Scores, alone.Scores, joint.Labels))
 		c.Interval = [2]float64{c.Difference - margin, c.Difference + margin}
 	}
 	return own
@@ -102,28 +114,43 @@ func (r Report) Benefit() []string {
 	if c == nil {
 		return nil
 	}
+	if r.Estimated == nil {
+		return r.describeComparison(c, "test patients")
+	}
 
+	return append(r.describeComparison(c, "patients"), fmt.Sprintf("The joint model expects %.1f events at %s, where %d were observed.",
+		c.Expected, words.Name(r.Own[0].Hospital), c.Observed))
+}
+
+func (r Report) describeComparison(c *Comparison, patients string) []string {
 	own := r.Own[0]
 	name := words.Name(own.Hospital)
 	const both = "At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s."
 	if _, hasAUC := own.Alone["auc"]; !hasAUC {
 		return []string{
 			fmt.Sprintf(both, name, "a loss", Format(At(own.Points, r.Chosen).Metrics, "loss"), Format(own.Alone, "loss")),
-			"Lower is better. There is no AUC, since under five test patients here have the event, or lack it.",
+			"Lower is better. There is no AUC, since under five " + patients + " here have the event, or lack it.",
 		}
 	}
 
 	figures := fmt.Sprintf(both, name, "an AUC", formatValue(c.AUC), Format(own.Alone, "auc"))
 	low, high := c.Interval[0], c.Interval[1]
 	const interval = "%.3f (95 %% interval %.3f to %.3f)."
-	const leastShown = 0.0005 // a smaller limit is printed as 0
+	least := 0.0005 // a smaller limit is printed as 0
+	if r.Estimated != nil {
+		least += estimatedMargin
+	}
+
 	switch {
 	case c.Dependent:
 		return []string{figures, fmt.Sprintf("The difference of %+.3f has no interval, because some patients have several rows.", c.Difference)}
-	case low >= leastShown:
+	case low >= least:
 		return []string{figures, fmt.Sprintf("So joining has helped %s: a gain of "+interval, name, c.Difference, low, high)}
-	case high <= -leastShown:
+	case high <= -least:
 		return []string{figures, fmt.Sprintf("So %s's own model is better here, by "+interval, name, -c.Difference, -high, -low)}
+	case r.Estimated != nil:
+		return []string{figures, fmt.Sprintf("%s's patients cannot tell which is better: the gain is "+interval, name, c.Difference, low, high),
+			fmt.Sprintf("Without patients held back, a difference counts only if its whole interval lies beyond %v.", estimatedMargin)}
 	}
 	return []string{figures, fmt.Sprintf("%s's patients show no difference beyond chance: the gain is "+interval, name, c.Difference, low, high)}
 }

@@ -78,6 +78,19 @@ func TestTheBenefitIsSaidPlainly(t *testing.T) {
 	}
 }
 
+func TestWithoutTestPatientsAGainMustClearAMargin(t *testing.T) {
+	for want, interval := range map[string][2]float64{"has helped": {0.05, 0.2}, "cannot tell": {0.03, 0.2}, "own model is better": {-0.2, -0.05}} {
+		r := comparedReport(scoredBy(120, strong), scoredBy(120, fair))
+		r.Estimated, r.Metrics = r.Metrics, nil
+		r.Own[0].Comparison.Interval = interval
+
+		got := strings.Join(r.Benefit(), " ")
+		if !strings.Contains(got, want) || strings.Contains(got, "has helped") != (want == "has helped") || !strings.Contains(got, "24 were observed") {
+			t.Errorf("the interval %v gives %q, want %q and the events", interval, got, want)
+		}
+	}
+}
+
 func TestTheOtherModelOfAnAnswerNeedsVerbose(t *testing.T) {
 	r := comparedReport(scoredBy(120, strong), scoredBy(120, fair))
 	r.Other = &Other{Round: 2}

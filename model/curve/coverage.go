@@ -115,9 +115,13 @@ func (r Report) testOmissions() (sentences []string) {
 		ofFinal = r.Untested
 	}
 
+	examples := "test examples"
+	if r.Estimated != nil {
+		examples = "patients"
+	}
 	describe := func(subject string, hospitals []string) {
 		if len(hospitals) > 0 {
-			sentences = append(sentences, fmt.Sprintf("%s the test examples of %s.", subject, listHospitals(hospitals)))
+			sentences = append(sentences, fmt.Sprintf("%s the %s of %s.", subject, examples, listHospitals(hospitals)))
 		}
 	}
 	if len(r.Final) == 0 || slices.Equal(slices.Sorted(slices.Values(ofCurve)), slices.Sorted(slices.Values(ofFinal))) {

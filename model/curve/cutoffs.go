@@ -9,8 +9,8 @@ import (
 	"consilium/internal/base/words"
 )
 
-// Cutoff describes the rule that calls a test example positive if its score is above one of the groups of scores. Its figures are exact,
-// and follow from the groups' counts alone.
+// Cutoff describes the rule that calls a test example positive if its score is above one of the groups of scores. Its figures follow
+// from the groups' counts alone, and are exact unless those have noise.
 type Cutoff struct {
 	Metric string `json:"metric,omitempty"` // the AUC of its outcome, if there are several
 	Group  int    `json:"group"`            // the highest that counts as negative, from 1
@@ -65,6 +65,9 @@ func (r Report) cutoffTable() *table {
 	t := &table{
 		Caption: "If a predicted risk above a threshold counts as positive",
 		Head:    []string{"sensitivity", "specificity", "positive predictive value", "negative predictive value"},
+	}
+	if r.Estimated != nil {
+		t.Caption += " (estimates through noise)"
 	}
 	for _, c := range r.Cutoffs {
 		name := fmt.Sprint("above group ", c.Group)

@@ -59,7 +59,7 @@ func WriteWithPreface(folder, study string, preface template.HTML, reports []Rep
 	}
 	for i, r := range reports {
 		add(FileOf(JointFile, reports, i), r.csv([]Own{{Points: r.Points}}, r.Estimated...))
-		add(FileOf(OwnFile, reports, i), r.csv(r.Own))
+		add(FileOf(OwnFile, reports, i), r.csv(r.Own, r.Estimated...))
 	}
 	add(PageFile, page)
 	add(ReportFile, append(text, '\n'))

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"consilium/internal/base/words"
+	"consilium/model/privacy"
 )
 
 // Report is all that a hospital knows about one training. Its JSON form is a contract of the command line.
@@ -20,8 +21,8 @@ type Report struct {
 	MaySettle bool `json:"may_settle,omitempty"`
 	// Caution says that other hospitals have, or may have, a later model of a stopped training.
 	Caution string `json:"caution,omitempty"`
-	// Epsilon was approved for a private training of a table that was stopped, and so has no answer that states it.
-	Epsilon float64 `json:"epsilon,omitempty"`
+	// Privacy was approved for a private training of a table.
+	Privacy *privacy.Guarantee `json:"privacy,omitempty"`
 	// LastKept is set if the result is the last model in spite of the rule, because too few hospitals were left to evaluate it.
 	LastKept bool `json:"last_kept,omitempty"`
 	// Votes and Unequal count the comparisons of two models with different test sets: see [Search].
@@ -121,7 +122,7 @@ type Own struct {
 	Hospital string  `json:"hospital"`
 	Points   []Point `json:"points"`
 
-	// Alone holds the metrics, on the same test examples, of a model that has learned from this hospital's patients only.
+	// Alone holds the metrics, on the same examples, of a model that has learned from this hospital's patients only.
 	Alone map[string]float64 `json:"alone,omitempty"`
 	// Comparison is set for a finished network of a binary outcome.
 	Comparison *Comparison `json:"comparison,omitempty"`
@@ -166,7 +167,7 @@ func (r *Report) AddAbsence(hospital string, first, last int, toEnd bool) {
 	if last = min(last, r.Round()); first > 0 && first <= last {
 		r.Absences = append(r.Absences, Absence{Hospital: hospital, From: first, To: last})
 	}
-	if toEnd && len(r.Metrics) > 0 && (r.End == Finished || r.End == Early) {
+	if toEnd && len(r.Metrics)+len(r.Estimated) > 0 && (r.End == Finished || r.End == Early) {
 		r.Untested = append(r.Untested, hospital)
 	}
 }
@@ -220,7 +221,7 @@ func (r Report) absences() (all []Absence) {
 // model was evaluated, the latest one with test metrics.
 func (r Report) shown() (Point, bool) {
 	for _, p := range slices.Backward(r.Points) {
-		if p.Round <= r.Chosen && len(p.Metrics) > 0 && r.Estimated == nil {
+		if p.Round <= r.Chosen && (len(p.Metrics) > 0 || r.Estimated != nil && r.End == Finished) {
 			return p, true
 		}
 	}

@@ -100,8 +100,8 @@ func writeTable(b *strings.Builder, caption string, rows [][]string) {
 // summary says how far the training came, and which model is its result.
 func (r Report) summary() []string {
 	sentences := append(r.outcome(), r.JointNorms.describe()...)
-	if r.Epsilon > 0 {
-		sentences = append(sentences, fmt.Sprintf("Noise protects each patient (epsilon = %v).", r.Epsilon))
+	if r.Privacy != nil && !r.belowAnswer {
+		sentences = append(sentences, r.Privacy.Sentence())
 	}
 	if r.Caution != "" {
 		return append(sentences, r.Caution)
@@ -181,6 +181,8 @@ func (r Report) figures() (caption string, rows [][]string) {
 	caption = fmt.Sprintf("The joint model of round %d, on test examples", joint.Round)
 	if r.isValidation() {
 		caption = "The given model"
+	} else if r.Estimated != nil {
+		caption = "The joint model: estimates from the training patients, corrected for overfitting"
 	}
 	return caption, r.figureRows(joint)
 }
@@ -205,7 +207,7 @@ func (r Report) figureRows(joint Point) (rows [][]string) {
 		rows = append(rows, auc)
 		r.Final = nil // a network has no other
 	}
-	for _, name := range r.Metrics {
+	for _, name := range slices.Concat(r.Metrics, r.Estimated) {
 		row := []string{name}
 		for _, p := range columns {
 			row = append(row, Format(p.Metrics, name))
@@ -217,8 +219,11 @@ func (r Report) figureRows(joint Point) (rows [][]string) {
 		rows = append(rows, append([]string{name, Format(r.Final, name)}, slices.Repeat([]string{none}, len(columns)-1)...))
 	}
 
+	if r.Estimated != nil && len(columns) == 1 { // the answer has the noisy count
+		return rows
+	}
 	counts := []string{"test examples"}
-	if r.isValidation() { // they need not be new to the model
+	if r.isValidation() || r.Estimated != nil { // they need not be new to the model
 		counts[0] = "examples"
 	}
 	for _, p := range columns {
@@ -283,10 +288,17 @@ func (r Report) attendance() (sentences []string) {
 			sentences = append(append(sentences, text+"."), r.partialCauses(hospital)...)
 		}
 		if isStillAway := slices.Contains(r.Missing(r.Round()), hospital); untested && !(isStillAway && r.onTerminal) {
-			sentences = append(sentences, name+" was missing from the final test.")
+			sentences = append(sentences, name+" was missing from the final "+r.finalSum()+".")
 		}
 	}
 	return sentences
+}
+
+func (r Report) finalSum() string {
+	if r.Estimated != nil {
+		return "check"
+	}
+	return "test"
 }
 
 // partialCauses gives each reason with its rounds, for a hospital whose absences have several reasons, or not all a known one.

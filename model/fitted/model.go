@@ -11,6 +11,7 @@ import (
 
 	"consilium/internal/base/strict"
 	"consilium/model/formula"
+	"consilium/model/privacy"
 	"consilium/model/table"
 )
 
@@ -27,6 +28,8 @@ type Model struct {
 	Population string `json:"population,omitempty"` // the condition for patients to be in the study
 	Hospitals  int    `json:"hospitals"`
 	Patients   int    `json:"patients"`
+
+	Privacy *privacy.Guarantee `json:"privacy,omitempty"` // nil for a model without noise, and up to release 0.17.0
 
 	Scale        Scale         `json:"scale"`
 	Outcome      Outcome       `json:"outcome"`

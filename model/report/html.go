@@ -33,6 +33,8 @@ type Page struct {
 
 	// Trainings are the learning curves of the study's networks. The page shows their joint part, which says who was missing.
 	Trainings []learning.Report
+	// Preface is a section of the caller's, which follows the networks' summaries in a file of its own.
+	Preface template.HTML
 }
 
 //go:embed results.html.tmpl
@@ -42,16 +44,19 @@ var resultsText string
 var (
 	within     = template.Must(template.New("within").Parse(resultsText + `{{template "results" .}}`))
 	standalone = htmlpage.Standalone(resultsText + `{{define "title"}}{{.Name}}: results{{end}}
-{{define "main"}}<h1>{{.Name}}: results</h1><p class="lead">{{.About}}</p>{{template "results" .}}{{end}}`)
+{{define "main"}}<h1>{{.Name}}: results</h1><p class="lead">{{.About}}</p>
+{{- range .Summaries}}<section class="card answer" aria-label="In short">{{range .}}<p><strong>{{.}}</strong></p>{{end}}</section>{{end}}
+{{- .Preface}}{{template "results" .}}{{end}}`)
 )
 
 // resultsView is the data of results.html.tmpl.
 type resultsView struct {
 	Page
-	About    string
-	Short    []string
-	Sections []section
-	Curves   template.HTML
+	About     string
+	Summaries [][]string // of the networks
+	Short     []string
+	Sections  []section
+	Curves    template.HTML
 }
 
 // HTML returns one file that needs no other, with a table for each answer, and figures. It shows readers what Text shows, and
@@ -76,6 +81,9 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 		s := newSection(a, p.Dictionary, sds)
 		s.ID = fmt.Sprintf("answer-%d", i+1)
 		view.Sections = append(view.Sections, s)
+		if summary := Summary(a); summary != nil {
+			view.Summaries = append(view.Summaries, summary)
+		}
 	}
 	view.Short = inShort(shown, p.Dictionary)
 

@@ -37,12 +37,13 @@ func networkText(a analysis.Answer, d *table.Dictionary) string {
 // testFigures returns a network's figures with the size of its test set, or "" if it was not tested.
 func testFigures(a analysis.Answer) string {
 	const size = "nobs.test"
+	isEstimated := isEstimated(a)
 	tested, isKnown := a.Glance[size]
 	a.Glance = maps.Clone(a.Glance)
 	delete(a.Glance, size)
 
 	// A private network that holds nobody back estimates its figures, of which two decimals mean something.
-	if isKnown && tested == 0 && a.Rows != nil && a.Rows.About {
+	if isEstimated {
 		return noisyFigures(a)
 	}
 
@@ -69,5 +70,20 @@ func noisyFigures(a analysis.Answer) string {
 	if figures == nil {
 		return ""
 	}
-	return strings.Join(figures, ", ") + ", estimated through noise from the training patients"
+	return strings.Join(figures, ", ") + ", " + noisyOrigin(a)
+}
+
+// noisyOrigin says where such figures come from. Not all methods that stored no guarantee have corrected them.
+func noisyOrigin(a analysis.Answer) string {
+	const origin = "estimated through noise from the training patients"
+	if a.Privacy == nil {
+		return origin
+	}
+	return origin + " and corrected for overfitting"
+}
+
+// isEstimated reports whether an answer is that of a private network that has held nobody back. Its JSON lacks Rows.About.
+func isEstimated(a analysis.Answer) bool {
+	tested, isKnown := a.Glance["nobs.test"]
+	return isKnown && tested == 0 && (a.Privacy != nil || a.Rows != nil && a.Rows.About)
 }

@@ -13,11 +13,11 @@ import (
 
 // This file words the first lines of a network's results: how well it predicts, and whether joining has helped the reader.
 
-// Headline returns a sentence with the AUC of a network's answer. It returns "" unless test patients have given one.
+// Headline returns a sentence with the AUC of a network's answer. It returns "" if there is none.
 func Headline(a analysis.Answer) string {
 	auc := a.Glance["auc"]
 	tested := int(a.Glance["nobs.test"])
-	if a.Network == nil || !(auc > 0) || tested <= 0 {
+	if a.Network == nil || !(auc > 0) || tested <= 0 && !isEstimated(a) {
 		return ""
 	}
 
@@ -28,11 +28,31 @@ func Headline(a analysis.Answer) string {
 		text += fmt.Sprintf(" (from grouped scores, so the exact AUC is between %.2f and %.2f)", low, a.Glance["auc.bound.high"])
 	}
 
+	if isEstimated(a) {
+		return text + ", " + noisyOrigin(a) + "."
+	}
 	unit := "patient"
 	if a.Rows != nil && a.Rows.Patients > 0 { // some have several
 		unit = "row"
 	}
 	return fmt.Sprintf("%s, on %s held back for testing.", text, words.Count(tested, unit))
+}
+
+// Summary returns the first sentences of a page: how well a network predicts, and under which guarantee. It returns nil for other answers.
+func Summary(a analysis.Answer) (sentences []string) {
+	if a.Network == nil {
+		return nil
+	}
+
+	if headline := Headline(a); headline != "" {
+		sentences = append(sentences, headline)
+	} else if figures := testFigures(a); figures != "" {
+		sentences = append(sentences, subject(a)+": "+figures+".")
+	}
+	if a.Privacy != nil {
+		sentences = append(sentences, a.Privacy.Sentence())
+	}
+	return sentences
 }
 
 // subject returns "A regression predicts died = yes".

@@ -1,10 +1,12 @@
 package report
 
 import (
+	"slices"
 	"testing"
 
 	"consilium/model/analysis"
 	"consilium/model/analysis/result"
+	"consilium/model/privacy"
 )
 
 func TestTheAnswerComesFirstAndOnlyAGeneratedCallIsLeftOut(t *testing.T) {
@@ -34,5 +36,20 @@ func TestTheAnswerComesFirstAndOnlyAGeneratedCallIsLeftOut(t *testing.T) {
 		if got := Lead(figures+warning+c.call+event, a, []string{"It helped."}, c.isVerbose); got != c.want {
 			t.Errorf("got\n%swant\n%s", got, c.want)
 		}
+	}
+}
+
+func TestAPrivatePageBeginsWithItsAnswerAndItsGuarantee(t *testing.T) {
+	a := analysis.Answer{
+		Question: "nnet(ill ~ age, adaptive = TRUE)", Network: &result.Network{}, Privacy: &privacy.Guarantee{Epsilon: 3, Delta: 1e-5},
+		Glance: map[string]analysis.Number{"auc": 0.831, "auc.conf.low": 0.79, "auc.conf.high": 0.89, "nobs.test": 0},
+	}
+	want := []string{
+		"A regression predicts ill with an AUC of 0.83 (95 % interval 0.79 to 0.89), estimated through noise from the training patients " +
+			"and corrected for overfitting.",
+		"Noise protects each patient (epsilon = 3, delta = 1e-05).",
+	}
+	if got := Summary(a); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -36,8 +36,8 @@ type resultsView struct {
 
 // verdictView is the answer of a network, in short.
 type verdictView struct {
-	Headline           string
-	Omissions, Benefit []string
+	Summary, Omissions, Benefit []string
+	HasAUC                      bool
 }
 
 type fileView struct {
@@ -123,8 +123,9 @@ func verdictsOf(answers []analysis.Answer, trainings []curve.Report) (all []verd
 		if r.Question < 1 || r.Question > len(answers) {
 			continue
 		}
-		v := verdictView{report.Headline(answers[r.Question-1].Protected()), r.Omissions(), r.Benefit()}
-		if v.Headline != "" || v.Benefit != nil {
+		a := answers[r.Question-1].Protected()
+		v := verdictView{report.Summary(a), r.Omissions(), r.Benefit(), a.Glance["auc"] > 0 || r.Benefit() != nil}
+		if v.Summary != nil || v.Benefit != nil {
 			all = append(all, v)
 		}
 	}

@@ -82,3 +82,14 @@ func (w PrivateNetwork) holdingBack(secrets disclosure.Secrets) PrivateNetwork {
 	w.Rows = &rows
 	return w
 }
+
+// NetworkInput returns the questions and the rows with which some work trains networks by sums, and nil for work of another kind.
+func NetworkInput(w Work) (analysis.Together, *table.Table) {
+	switch w := w.(type) {
+	case PrivateNetwork:
+		return w.Network.Questions(), w.Rows
+	case Questions:
+		return w.Ask, w.Rows
+	}
+	return nil, nil
+}

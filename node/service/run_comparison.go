@@ -30,19 +30,17 @@ func (r *runningStudy) compareAtEnd(state []byte) {
 // comparer compares a baseline with the network in a final state. It returns the number of their question, and no figures on failure.
 type comparer func(state []byte) (question int, found curve.Own)
 
-// trainBaseline trains the first classifier of some questions alone. metrics is nil if there is none, or its training fails.
-func trainBaseline(ctx context.Context, q rounds.Questions) (metrics map[string]float64, compare comparer) {
-	alone, isTrained := q.Ask.ScoreAlone(ctx, q.Rows)
-	if !isTrained {
-		return nil, func([]byte) (int, curve.Own) { return 0, curve.Own{} }
-	}
+// trainBaseline trains the first classifier of some work alone. metrics is nil if there is none, or its training fails.
+func trainBaseline(ctx context.Context, work rounds.Work) (metrics map[string]float64, compare comparer) {
+	asked, rows := rounds.NetworkInput(work)
+	alone, isTrained := asked.ScoreAlone(ctx, rows)
 
 	return alone.Metrics, func(state []byte) (int, curve.Own) {
 		var known analysis.Known
-		if known.UnmarshalBinary(state) != nil {
+		if !isTrained || known.UnmarshalBinary(state) != nil {
 			return 0, curve.Own{}
 		}
-		return alone.Question, curve.Compare(q.Ask.ScoreChosen(known, q.Rows), alone)
+		return alone.Question, curve.Compare(asked.ScoreChosen(known, rows), alone)
 	}
 }
 
@@ -52,7 +50,7 @@ func (s *Service) compareLater(ctx context.Context, place job.Place, p *proposal
 	var found curve.Own
 	j, failure := job.New(ctx, place, p.Spec, "")
 	if failure == nil {
-		_, compare := trainBaseline(ctx, j.Work.(rounds.Questions))
+		_, compare := trainBaseline(ctx, j.Work)
 		question, found = compare(state)
 	} else { // the error may describe the table
 		failure = errors.New("the patients can no longer be read as in the training")

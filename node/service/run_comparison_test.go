@@ -23,20 +23,29 @@ import (
 // H4 misses the end, and so trains its baseline after it has fetched the result.
 func TestEachHospitalAloneLearnsWhetherJoiningHasHelped(t *testing.T) {
 	long.SkipIfShort(t)
+	for name, question := range map[string]string{
+		"exact":   "[analysis]\nRisk = 'nnet(ill ~ glucose, rounds = 8)'\n",
+		"private": "[privacy]\nepsilon = 7\n[analysis]\nRisk = 'nnet(ill ~ glucose, adaptive = TRUE, revision = 4)'\n",
+	} {
+		t.Run(name, func(t *testing.T) { testComparison(t, question, map[string]uint64{"exact": 6, "private": 28}[name]) })
+	}
+}
+
+func testComparison(t *testing.T, question string, stalledRound uint64) {
 	t.Parallel()
 
 	const dictionary = "[variable]\nglucose = { range = [0, 500] }\nill = { levels = ['0', '1'] }\n"
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 4)
 		f.realResults = true
-		stalled := f.stall(3, 6)
+		stalled := f.stall(3, stalledRound)
 		log := f.captureLog(1)
 		for i := range 4 {
 			importGlucose(t, f.Homes[i], i, 1)
 			f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
 		}
 
-		shown, _, err := f.ask([]byte(dictionary), "risk", "tick = '20ms'\n[analysis]\nRisk = 'nnet(ill ~ glucose, rounds = 8)'\n")
+		shown, _, err := f.ask([]byte(dictionary), "risk", "tick = '20ms'\n"+question)
 		require.NoError(t, err)
 		f.answerAll("risk", 1, 2, 3)
 		stalled()
@@ -47,7 +56,7 @@ func TestEachHospitalAloneLearnsWhetherJoiningHasHelped(t *testing.T) {
 		var figures []float64
 		for i := range 4 {
 			own := f.awaitReport(i, shown.Hash, "the joint model has an AUC of").Own[0]
-			figures = append(figures, own.Alone["loss"], own.Comparison.Interval[0], own.Comparison.Interval[1])
+			figures = append(figures, own.Alone["loss"], own.Comparison.Interval[0], own.Comparison.Interval[1], own.Comparison.Expected)
 		}
 		figures = slices.DeleteFunc(figures, func(x float64) bool { return x == 0 }) // both models rank by glucose
 

@@ -27,17 +27,16 @@ type accuracyLog struct {
 // watch wraps the work of a study that trains a network, so that each round adds a point to the curve. It also trains the local
 // baseline in the background, and gives its metrics to the tracker, if there is one. Other work is returned unchanged.
 func (a *accuracyLog) watch(ctx context.Context, work rounds.Work, tracker *training.Tracker) rounds.Work {
-	q, asks := work.(rounds.Questions)
-	if !asks || q.Ask.Weights() == 0 {
+	asked, rows := rounds.NetworkInput(work)
+	if asked.Weights() == 0 || asked.TrainsPrivately() && !asked.IsAdaptive() { // the schedule of DP-SGD suits no training without noise
 		return work
 	}
 
-	rows := q.Rows
 	if tracker != nil && rows.Rows > 0 {
 		tracker.AwaitComparison()
 	}
 	go panics.Catch(func() error { // the study does not depend on this baseline
-		metrics, compare := trainBaseline(ctx, work.(rounds.Questions))
+		metrics, compare := trainBaseline(ctx, work)
 		if ctx.Err() != nil {
 			return nil
 		}
@@ -54,6 +53,10 @@ func (a *accuracyLog) watch(ctx context.Context, work rounds.Work, tracker *trai
 		return nil
 	})
 
+	q, isExact := work.(rounds.Questions)
+	if !isExact {
+		return work
+	}
 	seen := q.Seen
 	q.Seen = func(known analysis.Known) {
 		if seen != nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"html/template"
+	"maps"
 	"slices"
 
 	"consilium/internal/base/words"
@@ -20,7 +21,9 @@ type trainingView struct {
 	Chart, Grid template.HTML
 	Legend      []legendEntry
 	Verdict     string
-	HasGaps     bool // some rounds lack a hospital
+	HasGaps     bool   // some rounds lack a hospital
+	Noise       string // the guarantee of a private training
+	IsEstimated bool   // it has no test patients, and so no curve
 }
 
 type legendEntry struct{ Class, Name, Value string }
@@ -35,7 +38,14 @@ func newTrainingView(report *curve.Report, dense bool) (*trainingView, error) {
 	r := *report
 	r.Rule = curve.Rule{}
 	r.Metrics = r.Metrics[:min(1, len(r.Metrics))]
-	v := &trainingView{HasGaps: len(r.Absences) > 0}
+	v := &trainingView{HasGaps: len(r.Absences) > 0, IsEstimated: r.Estimated != nil}
+	if r.Privacy != nil {
+		v.Noise = r.Privacy.Sentence()
+	}
+	if v.IsEstimated {
+		v.describeEstimates(r)
+	}
+
 	var chartErr, gridErr error
 	v.Chart, chartErr = curve.Chart(r)
 	if dense {
@@ -48,6 +58,28 @@ func newTrainingView(report *curve.Report, dense bool) (*trainingView, error) {
 		v.describe(r)
 	}
 	return v, errors.Join(chartErr, gridErr)
+}
+
+// describeEstimates lists the final figures of a training without test patients.
+func (v *trainingView) describeEstimates(r curve.Report) {
+	if r.End == curve.Running {
+		v.Verdict = "It holds no patients back, so its quality is estimated once, after the last round."
+		return
+	}
+
+	for _, auc := range r.AUC {
+		value := fmt.Sprintf("%.2f (95 %% interval %.2f to %.2f)", auc.Estimate, auc.Interval[0], auc.Interval[1])
+		v.Legend = append(v.Legend, legendEntry{"joint", "AUC", value})
+	}
+	metrics := curve.At(r.Points, r.Chosen).Metrics
+	for _, name := range slices.Sorted(maps.Keys(metrics)) {
+		v.Legend = append(v.Legend, legendEntry{"joint", name, curve.Format(metrics, name)})
+	}
+
+	v.Verdict = "These are estimates from the training patients, corrected for overfitting."
+	if v.Legend == nil {
+		v.Verdict = "Its quality was not measured."
+	}
 }
 
 // describe fills in the legend with the latest figures, and says whether the joint model leads.

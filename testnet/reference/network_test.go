@@ -44,7 +44,7 @@ func TestARehearsalAndANodeTrainAHospitalAloneAlike(t *testing.T) {
 	for i, rows := range c.Tables {
 		scored, _ := analysis.Together{q}.ScoreAlone(t.Context(), rows)
 		want := scored.Metrics["accuracy"]
-		if got, ok := baseline.Right(Train(t.Context(), baseline, rows), rows); !ok || got != want {
+		if got, ok := baseline.Right(baseline.TrainAlone(t.Context(), rows), rows); !ok || got != want {
 			t.Errorf("hospital %d alone has the accuracy %v in a rehearsal, and %v at its node", i+1, got, want)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"consilium/model/fitted"
+	"consilium/model/privacy"
 	"consilium/model/table"
 )
 
@@ -21,6 +22,8 @@ type Answer struct {
 	Question string `json:"question"`
 	Subject
 	Rows *Rows `json:"rows,omitempty"`
+	// Privacy is the guarantee of a study with differential privacy. Answers up to release 0.17.0 lack it.
+	Privacy *privacy.Guarantee `json:"privacy,omitempty"`
 	// Refused says why there is no answer. All fields below are empty then.
 	Refused string `json:"refused,omitempty"`
 	// Note says what is missing from the answer, and why.

@@ -119,11 +119,11 @@ func (j *journal) complete(r *curve.Report) {
 		known = true
 	}
 
-	// The baseline goes to the first classifier, and is then used up.
-	isClassifier := r.Question > 0 && slices.Contains(r.Metrics, "accuracy")
+	// The baseline goes to the first classifier, or to a network without test patients, and is then used up.
+	hasBaseline := r.Question > 0 && slices.Contains(r.Metrics, "accuracy") || r.Estimated != nil
 	if known {
 		own.Points = slices.DeleteFunc(slices.Clone(own.Points), func(p curve.Point) bool { return p.Round > r.Round() })
-		if isClassifier {
+		if hasBaseline {
 			own.Alone, j.alone = j.alone, nil
 		}
 		r.Own = append(r.Own, own)
@@ -133,7 +133,7 @@ func (j *journal) complete(r *curve.Report) {
 	}
 
 	r.AwaitsAlone = r.AwaitsAlone && j.copy == nil && len(r.Own) > 0 // a member without test examples has nothing to compare
-	if isClassifier {
+	if hasBaseline {
 		r.AwaitsAlone = j.isDue && j.copy == nil && r.End != curve.Running
 		j.isDue = false
 	}

@@ -107,9 +107,6 @@ func (s Source) Reports(at Snapshot) (reports []curve.Report, err error) {
 			r.End = curve.Stopped
 			r.Why = at.Why
 			r.Caution = at.Caution
-			if s.Study.Privacy != nil && s.Study.Asks() { // the ε of a program may not hold
-				r.Epsilon = s.Study.Privacy.Epsilon
-			}
 		}
 	}
 	return reports, nil

@@ -130,7 +130,7 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 	}
 
 	if r.Training != nil {
-		a.Printf("\nThe model and the curves are in results/%s of the home.\n", folder)
+		a.Printf("\nThe model and its reports are in results/%s of the home.\n", folder)
 		if len(answers) > 0 && !a.Verbose && !a.Remote {
 			a.Printf("Its index.html and --verbose add notes on the method.\n")
 		}

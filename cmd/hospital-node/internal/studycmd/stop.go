@@ -39,7 +39,7 @@ func refuseStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repor
 
 	a.Printf("%s: %s\n", listed.Name, listed.Now)
 	if listed.StoppedAfter > 0 {
-		a.Printf("The model and the learning curve up to round %d are in %s.\n", listed.StoppedAfter, resultsIn(f.Home, listed))
+		a.Printf("The model and its report up to round %d are in %s.\n", listed.StoppedAfter, resultsIn(f.Home, listed))
 	}
 
 	// The no holds whatever becomes of this request.

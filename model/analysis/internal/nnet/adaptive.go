@@ -204,7 +204,6 @@ func (p *Private) fitBlock(f adaptive.Fit) block {
 
 		patients := math.Round(next.Patients())
 		state = next.StoreIn(state).With(engine.KeyRows, patients).With(engine.KeyStrata, float64(next.Hospitals()))
-		state = state.With(keyEpsilon, p.Mechanism.Epsilon)
 		switch {
 		case f.Step() > 0:
 			return withNextRound(state, float64(f.Step()), patients, float64(hospitals))

@@ -2,10 +2,12 @@ package nnet
 
 import (
 	"context"
+	"math"
 
 	"gonum.org/v1/gonum/floats"
 
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/fit"
 	"consilium/model/curve"
 	"consilium/model/table"
 )
@@ -41,16 +43,53 @@ func (n Network) trainBaseline(ctx context.Context, usable ...*table.Table) engi
 	return state
 }
 
-// ScoreAlone trains on one hospital's patients, and returns ScoreChosen of that network.
-func (n Network) ScoreAlone(ctx context.Context, usable *table.Table) curve.Scored {
-	if n.Adaptive != nil { // it has no test patients
-		return curve.Scored{}
+// Among so few rows that it costs little, a network that is trained alone gets several starts.
+const (
+	aloneStarts    = 3
+	maxRestartRows = 5000
+)
+
+// TrainAlone is trainBaseline for the model with which one hospital's gain is measured.
+//
+// With hidden layers and few patients, L-BFGS crosses long plateaus, on which the loss seems settled. That rule saves a federation its
+// rounds, but here it would flatter the joint model. So only the patience ends this training, and the best of several starts is kept.
+func (n Network) TrainAlone(ctx context.Context, usable *table.Table) engine.State {
+	if !n.usesLBFGS || n.shape.Hidden == nil || n.Test == 0 {
+		return n.trainBaseline(ctx, usable)
 	}
-	return n.Baseline().ScoreChosen(n.trainBaseline(ctx, usable), usable)
+
+	n.fixesRounds = true
+	var best engine.State
+	least := math.Inf(1)
+	for ; n.restarts == 0 || n.restarts < aloneStarts && usable.Rows <= maxRestartRows; n.restarts++ {
+		state := n.trainBaseline(ctx, usable)
+		if state[fit.KeyWeights] == nil || n.Baseline().refusal(state) != "" {
+			continue
+		}
+		if loss := n.metrics(state, n.chosenRecord(state).evaluation)[metricLoss]; loss < least {
+			best, least = state, loss
+		}
+	}
+	return best
 }
 
-// ScoreChosen evaluates the chosen weights on one hospital's test patients. It returns the zero value without either.
+// ScoreAlone trains on one hospital's patients, and returns ScoreChosen of that network.
+func (n Network) ScoreAlone(ctx context.Context, usable *table.Table) curve.Scored {
+	if n.Adaptive != nil {
+		s, point := n.crossValidate(ctx, usable)
+		return n.forComparison(s, point, usable)
+	}
+	return n.Baseline().ScoreChosen(n.TrainAlone(ctx, usable), usable)
+}
+
+// ScoreChosen evaluates the chosen weights on one hospital's test patients, or with adaptive = TRUE on all its patients. It returns the
+// zero value without either.
 func (n Network) ScoreChosen(state engine.State, usable *table.Table) curve.Scored {
+	if n.Adaptive != nil {
+		s, point := n.scoreAdaptive(state, []*table.Table{usable}, true)
+		return n.forComparison(s, point, usable)
+	}
+
 	point, _ := n.EvaluateHere(n.AtChosen(state), usable)
 	scored := curve.Scored{Point: point}
 	if point.Tested > 0 && n.Classifies() && n.classes() == nil {

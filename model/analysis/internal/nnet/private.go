@@ -245,7 +245,7 @@ func (p *Private) Take(state engine.State, sum []int64) (engine.State, error) {
 		sum = sum[b.scale.Length:]
 	}
 	if surplus >= 0 { // otherwise the state has to equal that of a hospital which has finished the round under release 0.4.0
-		state = state.With(keyLastSet, float64(hospitals))
+		state = state.With(keyLastSet, float64(hospitals)).With(keyEpsilon, p.Mechanism.Epsilon, p.Mechanism.Delta)
 	}
 	return state, nil
 }

@@ -3,6 +3,7 @@ package nnet
 import (
 	"context"
 	"fmt"
+	"math"
 
 	"consilium/internal/base/words"
 	"consilium/model"
@@ -10,8 +11,25 @@ import (
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/analysis/result"
+	"consilium/model/privacy"
 	"consilium/model/table"
 )
+
+// GuaranteeOf returns the ε and δ of a private training, or nil if its state lacks them.
+func GuaranteeOf(state engine.State) *privacy.Guarantee {
+	if v := state[keyEpsilon]; len(v) == 2 && v[0] > 0 && v[0] <= math.MaxFloat64 && v[1] > 0 && v[1] < 1 {
+		return &privacy.Guarantee{Epsilon: v[0], Delta: v[1]}
+	}
+	return nil
+}
+
+func describeNoise(state engine.State) string {
+	stated := ""
+	if g := GuaranteeOf(state); g != nil {
+		stated = " (" + g.String() + ")"
+	}
+	return "Noise protects each patient" + stated + ": the model and all figures contain it."
+}
 
 // addPrivateResults adds the noisy figures of the test patients to an answer, and says what noise and clipping have done.
 func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
@@ -22,7 +40,7 @@ func (n Network) addPrivateResults(a *result.Answer, state engine.State) {
 		a.Glance["nobs.test"] = result.Number(e[evalPatients])
 	}
 
-	engine.AddNote(a, "Noise protects each patient: the model and all figures contain it, and convergence is not checked.")
+	engine.AddNote(a, describeNoise(state)+" Convergence is not checked.")
 	if n.Test > 0 && e[evalPatients] == 0 {
 		engine.AddNote(a, "There are too few test patients to measure anything through the noise.")
 	}

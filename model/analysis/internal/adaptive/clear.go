@@ -1,0 +1,40 @@
+package adaptive
+
+import (
+	"context"
+	"math"
+
+	"gonum.org/v1/gonum/blas/blas64"
+	"gonum.org/v1/gonum/floats"
+
+	"consilium/model"
+	"consilium/model/table"
+)
+
+// clearRho stands for the budget of a fit without noise. The method sets its thresholds and its penalty by the noise, and divides by it.
+const clearRho = 1e4
+
+// FitInTheClear takes all sums over one table, with their clipping but without noise. It reports false if ctx has ended.
+func (p Problem) FitInTheClear(ctx context.Context, t *table.Table) (Fit, bool) {
+	f := Fit{Problem: p, Number: 1}
+	for !f.Done() && ctx.Err() == nil {
+		sum := f.Next()
+		total := make([]float64, sum.Length)
+		sum.EachPatient(t, func(vector []float64) {
+			if length := norm(vector); length <= math.MaxFloat64 {
+				floats.AddScaled(total, 1/max(1, length), vector)
+			}
+		})
+		f = sum.Learn(total, 1/math.Sqrt(2*clearRho*p.Share(f.Number)), 1)
+	}
+	return f, f.Done()
+}
+
+// ConstantScores returns, for so many rows, the scores of a classifier that knows only the count of its classes.
+func (f Fit) ConstantScores(rows int) blas64.General {
+	scores := model.NewMatrix(rows, f.outputs())
+	for row := range rows {
+		copy(scores.Data[row*scores.Stride:], f.constantScores())
+	}
+	return scores
+}

@@ -1,0 +1,25 @@
+//go:build long
+
+package analysis
+
+import "testing"
+
+func TestTheIntervalOfAPrivateAUCCoversNewPatients(t *testing.T) {
+	for _, patients := range []int{2000, 20_000} {
+		got := shareCovered(t, patients, 200)
+		t.Logf("%d patients: covered in %.3f", patients, got)
+		if !(got >= 0.9) {
+			t.Errorf("with %d patients the interval covers %.3f of the AUCs, want at least 0.9", patients, got)
+		}
+	}
+}
+
+func TestUselessPartnersAreRarelySaidToHelp(t *testing.T) {
+	for _, c := range uselessPartners {
+		got := shareHelped(t, c.sizes, c.unshuffled, 80)
+		t.Logf("%s: helped in %.3f", c.name, got)
+		if !(got <= 0.05) {
+			t.Errorf("with %s, joining has helped in %.3f of the trainings, want at most 0.05", c.name, got)
+		}
+	}
+}
