@@ -45,8 +45,13 @@ single_file = { file = "all.csv", hospitals = 3 }
 )
 
 // jobOf reads a table of 60 patients with two rows each. They are 20 to 79 years old. The first 10 lack days in both rows, and the next 10
-// in one. The last 6 have the code -9 for their nights.
+// in one. The last 6 have the code -9 for their nights, which the mapping confirms as a value.
 func jobOf(t *testing.T, rules, text string) (*Job, error) {
+	t.Helper()
+	return jobReadBy(t, "confirm.nights = [-9]\n"+testMapping, rules, text)
+}
+
+func jobReadBy(t *testing.T, mapping, rules, text string) (*Job, error) {
 	t.Helper()
 	rows := "id,age,days,Serology,nights\n"
 	for row := range 120 {
@@ -63,7 +68,7 @@ func jobOf(t *testing.T, rules, text string) (*Job, error) {
 	}
 
 	f := nodetest.Honest(t, 3)
-	for file, text := range map[string]string{"rows.csv": rows, "table.toml": testMapping, policy.File: rules} {
+	for file, text := range map[string]string{"rows.csv": rows, "table.toml": mapping, policy.File: rules} {
 		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], file), []byte(text), 0o600))
 	}
 	s, err := study.Parse([]byte(text), func(name string) ([]byte, error) {
@@ -149,10 +154,9 @@ func TestNoStudyReadsARefusedVariable(t *testing.T) {
 	}
 }
 
-func TestATaskWarnsOfACodeInItsLabel(t *testing.T) {
-	j, err := jobOf(t, "", taskStudy)
-	require.NoError(t, err)
-	if got, want := strings.Join(j.About(), "\n"), "WARNING: nights is -9 in 12 rows"; !strings.Contains(got, want) {
+func TestACodeInTheLabelOfATaskNeedsADecision(t *testing.T) {
+	_, err := jobReadBy(t, testMapping, "", taskStudy)
+	if got, want := fmt.Sprint(err), "nights: is -9 in 12 rows"; !strings.Contains(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
