@@ -3,6 +3,7 @@ package analysis
 import (
 	"fmt"
 	"math"
+	"strings"
 
 	"consilium/model/analysis/internal/dp"
 	"consilium/model/analysis/internal/engine"
@@ -16,6 +17,8 @@ type Noise struct {
 	Cost      float64 // ρ of all questions together, for each patient
 	Certain   int     // hospitals whose noise is in every sum for sure, and that no reader can subtract
 	Hospitals int     // all that add noise
+
+	Privacy privacy.Guarantee // what Cost amounts to, for the answers to state
 }
 
 // Noisy asks several questions with differential privacy, and shares the budget evenly among them. The guarantee holds whatever a
@@ -191,8 +194,9 @@ func (n *Noisy) Answer(known Known) (answers []Answer) {
 			continue
 		}
 		a := q.finish(b.Result(parts[i]), n.Hospitals)
+		a.Privacy = new(n.Privacy)
 		if a.Refused == "" {
-			a.Note = joinSentences("Noise protects each patient.", a.Note)
+			a.Note = strings.TrimSpace(fmt.Sprintf("Noise protects each patient (%v for the whole study). %s", n.Privacy, a.Note))
 		}
 		answers = append(answers, a)
 	}
@@ -200,9 +204,26 @@ func (n *Noisy) Answer(known Known) (answers []Answer) {
 	return answers
 }
 
-func joinSentences(first, second string) string {
-	if second == "" {
-		return first
+// Opens is [Together.Opens] for the sums with noise, which are not those of the exact methods.
+func (n *Noisy) Opens() string {
+	var sentences []string
+	for _, q := range n.questions {
+		if b, err := q.bounded(); err == nil {
+			sentences = append(sentences, "With noise: the number of patients. "+b.Reveals())
+		}
 	}
-	return first + " " + second
+	return strings.Join(sentences, "\n")
+}
+
+// Sums returns the length of the first sum, and how many sums the questions take at most.
+func (n *Noisy) Sums() (firstLength, maxSums int) {
+	maxSums = 1
+	for i, q := range n.questions {
+		firstLength += n.sum(i, nil).Length
+		b, _ := q.bounded()
+		if _, fits := b.(dp.Regression); fits {
+			maxSums = NoisyRounds
+		}
+	}
+	return firstLength, maxSums
 }

@@ -21,24 +21,31 @@ func baseline(a analysis.Answer, d *table.Dictionary) grid {
 	// Cells of the group "" describe all patients.
 	groups = append(groups, "")
 	head := append([]string{""}, groups[:len(groups)-1]...)
-	head = append(head, "all")
-	if len(a.Tests) > 0 {
-		head = append(head, "p", "SMD")
-	}
-	g := grid{head}
+	g := grid{slices.Concat(head, []string{"all"}, comparisonHead(a))}
 	for from := 0; from < len(a.Table); {
 		to := from
 		for to < len(a.Table) && a.Table[to].Variable == a.Table[from].Variable {
 			to++
 		}
-		g = append(g, variable(a.Table[from:to], groups, a.Tests, d)...)
+		g = append(g, variable(a.Table[from:to], groups, a, d)...)
 		from = to
 	}
 	return g
 }
 
+// comparisonHead names the columns that compare the groups. With noise there are no tests.
+func comparisonHead(a analysis.Answer) []string {
+	switch {
+	case len(a.Tests) == 0:
+		return nil
+	case a.Privacy != nil:
+		return []string{"SMD"}
+	}
+	return []string{"p", "SMD"}
+}
+
 // variable returns the rows of one variable in a Table 1: its mean and median, or a row for each level.
-func variable(cells []analysis.Cell, groups []string, tests []analysis.Comparison, d *table.Dictionary) grid {
+func variable(cells []analysis.Cell, groups []string, a analysis.Answer, d *table.Dictionary) grid {
 	name := cells[0].Variable
 	line := func(label, level string, show func(analysis.Cell) string) []string {
 		row := []string{label}
@@ -77,6 +84,9 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 				return value(*c.Median) + " [" + value(*c.Q1) + " to " + value(*c.Q3) + "]"
 			}),
 		}
+		if a.Privacy != nil { // there are no quartiles
+			g[1] = line("  mean's error from noise (95 %)", "", meanMargin)
+		}
 	} else {
 		g = grid{append([]string{label(name, d) + ", n (%)"}, make([]string, len(groups))...)}
 		for _, c := range cells {
@@ -86,18 +96,34 @@ func variable(cells []analysis.Cell, groups []string, tests []analysis.Compariso
 		}
 	}
 	if slices.ContainsFunc(cells, func(c analysis.Cell) bool { return c.Missing != 0 }) {
-		g = append(g, line("  missing", cells[0].Level, func(c analysis.Cell) string { return c.Missing.String() }))
+		g = append(g, line("  missing", cells[0].Level, missingCount))
 	}
 
-	for _, t := range tests {
+	for _, t := range a.Tests {
 		if t.Variable == name {
-			g[0] = append(g[0], compared(t)...)
+			pAndSMD := compared(t)
+			g[0] = append(g[0], pAndSMD[len(pAndSMD)-len(comparisonHead(a)):]...)
 			if t.Kruskal != nil { // beside the medians
 				g[1] = append(g[1], probability(*t.Kruskal), "")
 			}
 		}
 	}
 	return g
+}
+
+func meanMargin(c analysis.Cell) string {
+	if c.MeanMargin == nil || math.IsNaN(float64(*c.MeanMargin)) {
+		return ""
+	}
+	return "±" + digits(*c.MeanMargin, 2)
+}
+
+// missingCount writes only an upper limit where noise explains the count.
+func missingCount(c analysis.Cell) string {
+	if c.MissingLimit > 0 {
+		return "≤" + c.MissingLimit.String()
+	}
+	return c.Missing.String()
 }
 
 // decimalsFor returns the decimals for a numeric variable: at least one, and enough for two significant digits of the overall standard

@@ -57,6 +57,16 @@ func CSV(a analysis.Answer) string {
 			g = append(g, []string{c.Variable, c.Level, c.Group, c.N.String(), c.Missing.String(),
 				optional(c.Percent), optional(c.Mean), optional(c.SD), optional(c.Q1), optional(c.Median), optional(c.Q3)})
 		}
+		if a.Privacy != nil {
+			g[0] = append(g[0], "missing.limit", "mean.margin")
+			for i, c := range a.Table {
+				limit := ""
+				if c.MissingLimit > 0 {
+					limit = c.MissingLimit.String()
+				}
+				g[1+i] = append(g[1+i], limit, optional(c.MeanMargin))
+			}
+		}
 	case len(a.Counts) > 0:
 		g = crosstab(a)
 	case a.MantelHaenszel != nil:

@@ -147,7 +147,7 @@ type drawn struct {
 // newSection lays out one answer. sds has the standard deviations of variables, by which termRow chooses readable units.
 func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) section {
 	kind := kindOf(a)
-	s := section{Title: words.Capital(plain.Title(a.Question, d)), Author: a.Title, Question: a.Question, Refused: a.Refused}
+	s := section{Title: words.Capital(plain.Title(a.Question, d)), Author: a.Title, Question: a.Question, Refused: refusal(a)}
 	// A question that cannot be put into words, or was refused, is headed by its author's title or by its kind.
 	if plain.Read(a.Question, d).Kind == "" || a.Refused != "" {
 		s.Title = titleOf(a)
@@ -160,6 +160,10 @@ func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 	s.Explained = slices.Clone(kind.explained)
 	if a.Ends != nil { // a piecewise baseline hazard
 		s.Explained = slices.Insert(s.Explained, 0, "These figures are approximate, because the hospitals count events in periods of time.")
+	}
+	if a.Privacy != nil && a.Network == nil { // the table cannot be read without the size of its noise
+		s.Explained = slices.Insert(s.Explained, 0, a.Note)
+		a.Note = ""
 	}
 	for _, text := range remarks(a, d) {
 		s.Remarks = append(s.Remarks, strings.FieldsFunc(text, func(r rune) bool { return r == '\n' })...)

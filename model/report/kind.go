@@ -12,7 +12,9 @@ type kind struct {
 const (
 	aboutInterval = "The 95 % interval shows how precise an estimate is. " +
 		"A small p means that chance alone would rarely give such a difference."
-	aboutTerms = "Each row compares patients who are alike in the other items."
+	aboutTerms  = "Each row compares patients who are alike in the other items."
+	aboutRisk   = "At risk are the patients who are still observed at that time."
+	aboutMedian = "The median is the time by which half of them have had the event."
 )
 
 var (
@@ -20,11 +22,12 @@ var (
 	baselineKind = kind{"Table 1", "Numbers and averages", []string{
 		"SD is the standard deviation. Half of the patients lie between the quartiles.",
 		"A small p means that chance alone would rarely give such a difference. SMD is the difference in standard deviations."}}
+	noisyBaselineKind = kind{baselineKind.title, baselineKind.caption, []string{
+		"SD is the standard deviation. SMD is the difference in standard deviations."}}
 	survivalKind = kind{"Survival", "Patients without the event, at some times", []string{
-		"At risk are the patients who are still observed at that time.",
-		"The median is the time by which half of them have had the event. " +
-			"The log-rank test shows how often chance alone would set the curves as far apart."}}
-	incidenceKind = kind{"Events by cause", "Patients who have had the event, by its cause", []string{
+		aboutRisk, aboutMedian + " The log-rank test shows how often chance alone would set the curves as far apart."}}
+	noisySurvivalKind = kind{survivalKind.title, survivalKind.caption, []string{aboutRisk, aboutMedian}}
+	incidenceKind     = kind{"Events by cause", "Patients who have had the event, by its cause", []string{
 		"At risk are the patients who are still observed at that time, and have had no event.",
 		"Gray's test shows how often chance alone would set the curves of a cause as far apart."}}
 	crosstabKind   = kind{"Counts", "Patients", []string{"The test shows how often chance alone would give counts as uneven."}}
@@ -47,8 +50,12 @@ func kindOf(a analysis.Answer) kind {
 	switch {
 	case a.Refused != "":
 		return refusedKind
+	case len(a.Table) > 0 && a.Privacy != nil:
+		return noisyBaselineKind
 	case len(a.Table) > 0:
 		return baselineKind
+	case len(a.Curve) > 0 && a.Privacy != nil:
+		return noisySurvivalKind
 	case len(a.Curve) > 0:
 		return curveKind(a).kind
 	case len(a.Terms) > 0 && a.Terms[0].Ratio == "":

@@ -50,6 +50,9 @@ func howMany(a analysis.Answer, asked plain.Asked) string {
 	if some == nil || all == nil || *all == 0 {
 		return ""
 	}
+	if a.Privacy != nil {
+		return fmt.Sprintf("%s: about %.0f %% of %s.", words.Capital(asked.By), 100*float64(*some)/float64(*all), people(a.Rows))
+	}
 	return fmt.Sprintf("%s: %s of %s (%.0f %%).", words.Capital(asked.By), words.Thousands(int(*some)), words.Count(int(*all), "patient"),
 		100*float64(*some)/float64(*all))
 }

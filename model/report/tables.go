@@ -89,14 +89,12 @@ func groupsTable(a analysis.Answer, d *table.Dictionary) tableView {
 	g := baseline(a, d)
 	t := tableView{Caption: baselineKind.caption}
 	sizes := groupSizes(a.Table)
-	t.Groups = len(g[0]) - 2 // without the columns of the names and of all patients
-	if len(a.Tests) > 0 {
-		t.Groups -= 2 // p and SMD
-	}
+	t.Groups = len(g[0]) - 2 - len(comparisonHead(a)) // without the columns of the names and of all patients
 
 	for i, name := range g[0][1:] {
 		c := cellView{Text: name}
 		switch {
+		case a.Privacy != nil: // the counts of each variable add up to another size
 		case i < t.Groups:
 			c.More = sized(sizes[name])
 		case i == t.Groups:
@@ -194,6 +192,11 @@ func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 		t.Caption = ratios[ratio].caption
 		t.Head[0].Text = words.Capital(ratio + " ratio")
 	}
+	isWidened := widening(a.Terms[0]) != ""
+	if isWidened {
+		t.Head = append(t.Head, cellView{Text: words.Capital(wideningHead)})
+	}
+
 	var drawn []analysis.Term
 	for _, x := range a.Terms {
 		// In a multinomial model, a term begins with the level of the outcome.
@@ -210,9 +213,11 @@ func termsTable(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 		x = scaled(x, times)
 		drawn = append(drawn, x)
 		value := effectOf(x)
-		t.Rows = append(t.Rows, rowView{Name: name, Cells: []cellView{
-			{digits(value[0], 3), between(value[1], value[2])}, {Text: probability(pValueOf(x))},
-		}})
+		row := []cellView{{digits(value[0], 3), between(value[1], value[2])}, {Text: probability(pValueOf(x))}}
+		if isWidened {
+			row = append(row, cellView{Text: widening(x)})
+		}
+		t.Rows = append(t.Rows, rowView{Name: name, Cells: row})
 	}
 
 	if drawn != nil {

@@ -10,6 +10,8 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
+	"consilium/model/analysis/result"
+	"consilium/model/nnetcall"
 	"consilium/model/plain"
 	"consilium/model/table"
 )
@@ -105,7 +107,7 @@ func grids(a analysis.Answer, d *table.Dictionary) (list []grid) {
 // remarks returns the lines around the tables, or in place of them.
 func remarks(a analysis.Answer, d *table.Dictionary) (list []string) {
 	if a.Refused != "" {
-		return []string{"Not answered: " + a.Refused + "."}
+		return []string{"Not answered: " + refusal(a) + "."}
 	}
 	for _, text := range []string{event(a), tests(a), splineTests(a, d), glance(a), interpolation(a), rangeRemark(a, d), a.Note} {
 		if text != "" {
@@ -113,6 +115,14 @@ func remarks(a analysis.Answer, d *table.Dictionary) (list []string) {
 		}
 	}
 	return list
+}
+
+// refusal returns why there is no answer. A private study has spent its ε all the same, or a part of it.
+func refusal(a analysis.Answer) string {
+	if _, statesItself := nnetcall.Read(a.Question); a.Refused == "" || a.Privacy == nil || statesItself {
+		return a.Refused
+	}
+	return fmt.Sprintf("%s (this study has %v)", a.Refused, a.Privacy)
 }
 
 // rangeRemark explains the rows "missing" of a Table 1. No separate count of the values out of range leaves a hospital.
@@ -246,7 +256,7 @@ func terms(a analysis.Answer) grid {
 			g = append(g, []string{t.Term, digits(t.Estimate, 4), interval(t.ConfLow, t.ConfHigh, 4), digits(t.StdError, 3),
 				probability(pValueOf(t))})
 		}
-		return g
+		return withWidening(g, a.Terms)
 	}
 	g := grid{{"", a.Terms[0].Ratio + " ratio", "95 % interval", "estimate", "std. error", "p"}}
 	for _, t := range a.Terms {
@@ -261,7 +271,31 @@ func terms(a analysis.Answer) grid {
 		}
 		g = append(g, append(append([]string{t.Term}, shown...), digits(t.Estimate, 4), digits(t.StdError, 3), probability(pValueOf(t))))
 	}
+	return withWidening(g, a.Terms)
+}
+
+const wideningHead = "widened by noise"
+
+// withWidening adds a column behind the intervals of a regression with noise.
+func withWidening(g grid, terms []analysis.Term) grid {
+	const behindInterval = 3
+	if widening(terms[0]) == "" {
+		return g
+	}
+
+	g[0] = slices.Insert(g[0], behindInterval, wideningHead)
+	for i, t := range terms {
+		g[1+i] = slices.Insert(g[1+i], behindInterval, widening(t))
+	}
 	return g
+}
+
+// widening writes the factor by which noise has widened a term's interval, or "" if the term has none.
+func widening(t analysis.Term) string {
+	if t.More == nil || (*t.More)[result.Widening] == 0 {
+		return ""
+	}
+	return "×" + fixed((*t.More)[result.Widening], 2)
 }
 
 // pValueOf returns the p value that matches a term's confidence interval: that of the profile likelihood if there is one.

@@ -32,7 +32,7 @@ func Answers(s *study.Study, state []byte) ([]analysis.Answer, error) {
 		return nil, err
 	}
 	if s.Privacy != nil && !s.Samples() {
-		noisy, err := s.Questions().WithNoise(analysis.Noise{}) // the scale of the noise is stored in the state
+		noisy, err := s.Questions().WithNoise(analysis.Noise{Privacy: s.Privacy.Stated()}) // the scale of the noise is stored in the state
 		if err != nil {
 			return nil, err
 		}

@@ -55,6 +55,9 @@ func contradicts(a, b any) bool {
 			if name == "told" || name == "note" || name == "refused" { // how a release words an answer for readers is no figure
 				continue
 			}
+			if name == "missing" && a["missing.limit"] != nil { // releases up to 0.17.0 wrote pure noise there
+				continue
+			}
 			if there, has := a[name]; has && contradicts(there, value) {
 				return true
 			}

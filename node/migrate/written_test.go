@@ -48,3 +48,17 @@ func TestARefusalMayBeWordedAnew(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestNoiseThatWasWrittenAsMissingValuesContradictsNothing(t *testing.T) {
+	table1 := func(c analysis.Cell) []analysis.Answer {
+		c.Variable, c.Level, c.N = "sex", "male", 900
+		return []analysis.Answer{{Question: "table1(sex ~ 1)", Table: []analysis.Cell{c}}}
+	}
+	folder := t.TempDir()
+	written := report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: table1(analysis.Cell{Missing: 28})}
+	require.NoError(t, results.Answers(folder, written))
+
+	if !reconcile(folder, table1(analysis.Cell{MissingLimit: 90})) || reconcile(folder, table1(analysis.Cell{})) {
+		t.Error("only a count that noise explains may differ from the written one")
+	}
+}

@@ -71,6 +71,8 @@ func (s *Study) outline(m Members) Brief {
 	b := kinds[s.Kind()].brief(s, m)
 	if s.Samples() {
 		s.briefDPSGD(m, &b)
+	} else if s.Privacy != nil {
+		b.Exact = append(b.Exact, Fact{"Privacy", []string{s.describeGuarantee() + ", by the Gaussian mechanism."}})
 	}
 
 	if s.Privacy != nil {
@@ -129,9 +131,11 @@ func (questions) brief(s *Study, m Members) Brief {
 		Risks:  s.coalitionRisks(m),
 	}
 	// Count the values of the first sum. WithSampling succeeds only for a network that trains by DP-SGD, whose sum differs.
-	numbers := asked.Next(nil)
+	numbers, steps := asked.Next(nil), asked.Rounds()
 	if network, err := s.WithSampling(asked, m.Thresholds); err == nil {
 		numbers = network.Next(nil)
+	} else if noisy, _ := s.Noisy(m.Thresholds); noisy != nil {
+		numbers, steps = noisy.Sums()
 	}
 	if s.trainsExactly() {
 		b.Risks = append(b.Risks, s.reconstructionRisk(m, asked.Rounds(), "all training patients"))
@@ -139,7 +143,7 @@ func (questions) brief(s *Study, m Members) Brief {
 		b.Remark = "No patient's record leaves " + m.Self + "."
 	}
 	s.briefHelpers(m, "totals", &b)
-	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %d steps.", words.Count(numbers, "number"), asked.Rounds()))
+	return s.briefQuestions(m, b, fmt.Sprintf("%s in the first of about %s.", words.Count(numbers, "number"), words.Count(steps, "step")))
 }
 
 func (sharedQuestions) brief(s *Study, m Members) Brief {
@@ -189,6 +193,9 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 	b.Exact = append([]Fact{{"Questions", exact}}, s.definitions()...)
 	// Opens says in one sentence for each question which aggregates it reveals. Equal sentences are shown once.
 	opens := strings.Split(asked.Opens(), "\n")
+	if noisy, _ := s.Noisy(m.Thresholds); noisy != nil {
+		opens = strings.Split(noisy.Opens(), "\n")
+	}
 	slices.Sort(opens)
 	b.Exact = append(b.Exact, Fact{"Numbers sent", steps}, Fact{"Shown to all", slices.Compact(opens)})
 	return b

@@ -1,7 +1,6 @@
 package study
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -25,8 +24,7 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 		Risk{Topic: beyondNoise, Long: "A crash, a missed deadline or the duration of a step can depend on patients. The noise does not hide that."})
 
 	c := s.sampled
-	delta := cmp.Or(s.Privacy.Delta, DefaultDelta)
-	guarantee := fmt.Sprintf("Epsilon = %v and delta = %v for each patient", s.Privacy.Epsilon, delta)
+	guarantee := s.describeGuarantee()
 	lines := []string{
 		guarantee + ", by DP-SGD.",
 		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training patients.", c.Steps, 100*c.Sampling),
@@ -47,11 +45,16 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 	b.Exact = append(b.Exact, Fact{"Privacy", lines})
 }
 
+func (s *Study) describeGuarantee() string {
+	p := s.Privacy.Stated()
+	return fmt.Sprintf("Epsilon = %v and delta = %v for each patient", p.Epsilon, p.Delta)
+}
+
 // noiseLimits says whom and what epsilon does not cover in any private study.
 func (s *Study) noiseLimits() []Risk {
 	less := "is protected less"
 	if s.Charge().Steps == 0 { // twice the sensitivity costs four times ρ; sampled steps have no such rule
-		delta := cmp.Or(s.Privacy.Delta, DefaultDelta)
+		delta := s.Privacy.Stated().Delta
 		less += fmt.Sprintf(" (epsilon = %.1f)", max(0.1, privacy.Epsilon(4*privacy.Rho(s.Privacy.Epsilon, delta), delta)))
 	}
 

@@ -30,3 +30,15 @@ func TestTheBriefNamesTheClip(t *testing.T) {
 		}
 	}
 }
+
+func TestTheBriefOfPrivateQuestionsHasEpsilonAndOnlyWhatWillCome(t *testing.T) {
+	for question, want := range map[string]string{"table1(weight + age)": "of about 1 step.", "lm(weight ~ age)": "2 numbers in the first"} {
+		_, all := briefAmongFour(t, asks("[privacy]\nepsilon = 2.5", question))
+		if !strings.Contains(all, "Epsilon = 2.5 and delta = 1e-05") || !strings.Contains(all, want) {
+			t.Errorf("%s: epsilon or %q is missing in %s", question, want, all)
+		}
+		if strings.Contains(all, "Quartiles are") || strings.Contains(all, "reveal =") {
+			t.Errorf("%s is described as if it were exact: %s", question, all)
+		}
+	}
+}

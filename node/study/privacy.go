@@ -19,6 +19,11 @@ type Privacy struct {
 	Delta   float64 `toml:"delta,omitempty"` // default 1e-5
 }
 
+// Stated returns ε and δ as approvals and results state them.
+func (p *Privacy) Stated() privacy.Guarantee {
+	return privacy.Guarantee{Epsilon: p.Epsilon, Delta: cmp.Or(p.Delta, DefaultDelta)}
+}
+
 // checkPrivacy refuses [privacy] in a kind of study that reveals no sums to add noise to. model.NewProgram checks how a task's model
 // is trained.
 func (s *Study) checkPrivacy() error {
@@ -89,7 +94,7 @@ func WithNoise(asked analysis.Together, p *Privacy, colluders int, t protocol.Th
 	if err := private.Check(); err != nil {
 		return nil, err
 	}
-	return asked.WithNoise(analysis.Noise{Cost: private.Cost(), Certain: private.Noises, Hospitals: t.Parties})
+	return asked.WithNoise(analysis.Noise{Cost: private.Cost(), Certain: private.Noises, Hospitals: t.Parties, Privacy: p.Stated()})
 }
 
 // minHonestNoises returns how many hospitals' noise every sum has at least. That is the smallest set without the malicious hospitals, who

@@ -199,6 +199,9 @@ type Term struct {
 	More *Figures
 }
 
+// Widening names the figure in [Term.More] that says how many times as wide noise has made the term's confidence interval.
+const Widening = "widening"
+
 // Figures are numbers by their names.
 type Figures map[string]Number
 

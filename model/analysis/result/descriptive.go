@@ -13,6 +13,11 @@ type Cell struct {
 	Q1       *Number `json:"q1,omitempty"`
 	Median   *Number `json:"median,omitempty"`
 	Q3       *Number `json:"q3,omitempty"`
+
+	// MissingLimit is set if noise explains the count of missing values, which is then given as 0. It is the count's upper 95 % limit.
+	MissingLimit Count `json:"missing.limit,omitempty"`
+	// MeanMargin is the distance by which noise moves the mean at most, in 95 % of all studies. It leaves out the error of sampling.
+	MeanMargin *Number `json:"mean.margin,omitempty"`
 }
 
 // Comparison holds the tests of one variable of a Table 1.

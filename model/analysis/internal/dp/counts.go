@@ -134,6 +134,10 @@ func newNoisySurvival(s survival.Curves) (Mechanism, error) {
 	return noisySurvival{Curves: s}, nil
 }
 
+func (noisySurvival) Reveals() string {
+	return fmt.Sprintf("For each group and each of %d periods: how many patients had the event, or were last seen.", noisySteps)
+}
+
 func (s noisySurvival) Sum(engine.State) *BoundedSum {
 	// Each group has two cells for each interval: censorings, then events.
 	length := 2 * noisySteps * s.Groups()
@@ -155,7 +159,8 @@ func (s noisySurvival) Result(state engine.State) result.Answer {
 		Rows:      &result.Rows{Used: int(math.Round(n)), About: true},
 		Glance:    map[string]result.Number{"nobs": result.Number(math.Round(n))},
 		Intervals: true,
-		Note:      fmt.Sprintf("It moves each count by about %.0f. There is no log-rank test.", math.Ceil(sd)),
+		Note: fmt.Sprintf("It moves the events of each interval by about %.0f, and the patients at risk by up to about %.0f. There is no "+
+			"log-rank test.", math.Ceil(sd), math.Ceil(sd*math.Sqrt(2*noisySteps))),
 	}
 
 	for g := range s.Groups() {
@@ -239,6 +244,10 @@ type noisyTable1 struct {
 	singleSum
 }
 
+func (noisyTable1) Reveals() string {
+	return "For each group: how many patients, their averages and the spread. There are no quartiles and no tests."
+}
+
 // offsets returns the offset of each variable's sums for the first group, which the other groups follow, and the total length.
 func (b noisyTable1) offsets() (offsets []int, length int) {
 	length = b.Groups()
@@ -303,7 +312,6 @@ func (b noisyTable1) Result(state engine.State) result.Answer {
 	a := result.Answer{
 		Rows:   &result.Rows{Used: int(math.Round(n)), About: true},
 		Glance: map[string]result.Number{"nobs": result.Number(math.Round(n))},
-		Note:   fmt.Sprintf("It moves each count by about %.0f. There are no quartiles and no tests.", math.Ceil(sd)),
 	}
 
 	offsets, _ := b.offsets()
@@ -345,7 +353,41 @@ func (b noisyTable1) Result(state engine.State) result.Answer {
 		}
 	}
 
+	a.Note = b.describeNoise(a.Table, sd)
 	return a
+}
+
+// describeNoise says how far the counts of a table can be off, and what the table lacks.
+func (b noisyTable1) describeNoise(cells []result.Cell, sd float64) string {
+	text := fmt.Sprintf("It moves each count by about %.0f", math.Ceil(sd))
+	if b.Groups() > 1 {
+		text += fmt.Sprintf(" in a group, and by about %.0f over all patients", math.Ceil(sd*math.Sqrt(float64(b.Groups()))))
+	}
+
+	var unnoticed result.Count
+	for _, c := range cells {
+		unnoticed = max(unnoticed, c.MissingLimit)
+	}
+	if unnoticed > 0 {
+		text += fmt.Sprintf(". Missing values are reported only where they stand out from the noise, which may hide up to %v of a variable",
+			unnoticed)
+	}
+	return text + ". There are no quartiles and no tests."
+}
+
+// minMissingScore is the number of standard deviations of its noise from which a count of missing values is reported. Noise alone gets
+// there in about one cell of 700.
+const minMissingScore = 3
+
+// countMissing returns the patients of a group who lack a variable. That is the group's size less the counts of those who have it, each
+// with noise of its own. If noise explains the difference, missing is 0, and limit says how large it could be.
+func countMissing(size float64, counts []float64, sd float64) (missing, limit result.Count) {
+	difference := size - num.Sum(counts)
+	noise := sd * math.Sqrt(float64(1+len(counts)))
+	if difference > minMissingScore*noise {
+		return describe.Rounded(difference), 0
+	}
+	return 0, result.Count(math.Ceil(max(0, difference) + num.Z95*noise))
 }
 
 // line adds the figures of a variable in a group, and returns the moments of a number. sums holds a count for each level, or Σ1, Σu and
@@ -353,15 +395,17 @@ func (b noisyTable1) Result(state engine.State) result.Answer {
 func (b noisyTable1) line(a *result.Answer, v *table.Variable, group string, sums []float64, size, sd float64) (s describe.SampleMoments) {
 	if v.Levels != nil {
 		observed := max(1, num.Sum(sums))
+		missing, limit := countMissing(size, sums, sd)
 		for i, level := range v.Levels {
 			percent := result.Number(100 * min(1, max(0, sums[i]/observed)))
 			a.Table = append(a.Table, result.Cell{
-				Variable: v.Name,
-				Level:    level,
-				Group:    group,
-				N:        describe.Rounded(sums[i]),
-				Missing:  describe.Rounded(size - observed),
-				Percent:  &percent,
+				Variable:     v.Name,
+				Level:        level,
+				Group:        group,
+				N:            describe.Rounded(sums[i]),
+				Missing:      missing,
+				MissingLimit: limit,
+				Percent:      &percent,
 			})
 		}
 		return s
@@ -369,6 +413,7 @@ func (b noisyTable1) line(a *result.Answer, v *table.Variable, group string, sum
 
 	mean := engine.Undefined
 	deviation := engine.Undefined
+	margin := engine.Undefined
 	// A mean divides by the count, so it is given only if the noise is less than a tenth of that.
 	if s.N = sums[0]; s.N > 10*sd {
 		within := design.SpanOf(v.Range[0], v.Range[1])
@@ -381,15 +426,21 @@ func (b noisyTable1) line(a *result.Answer, v *table.Variable, group string, sum
 		s.Variance = within.Half * within.Half * variance
 		mean = result.Number(s.Mean)
 		deviation = result.Number(math.Sqrt(s.Variance))
+
+		// By the delta method, the noise of Σu and that of the count both enter the mean.
+		margin = result.Number(num.Z95 * within.Half * sd / s.N * math.Hypot(1, at))
 	}
 
+	missing, limit := countMissing(size, sums[:1], sd)
 	a.Table = append(a.Table, result.Cell{
-		Variable: v.Name,
-		Group:    group,
-		N:        describe.Rounded(sums[0]),
-		Missing:  describe.Rounded(size - sums[0]),
-		Mean:     &mean,
-		SD:       &deviation,
+		Variable:     v.Name,
+		Group:        group,
+		N:            describe.Rounded(sums[0]),
+		Missing:      missing,
+		MissingLimit: limit,
+		Mean:         &mean,
+		MeanMargin:   &margin,
+		SD:           &deviation,
 	})
 
 	return s

@@ -2,7 +2,6 @@ package dp
 
 import (
 	"errors"
-	"fmt"
 	"math"
 
 	"consilium/model/analysis/internal/design"
@@ -39,16 +38,6 @@ const (
 	scalesShare    = 0.02
 	momentsShare   = 0.05
 	histogramShare = 0.05
-)
-
-// Reasons for a refusal, as they are stored under keyRefused. Version 0.2.0 stored the first two as well.
-const (
-	tooFewPatients = iota + 1
-	hessianHidden
-	notConverged
-	outliersClipped
-	intervalsUseless
-	tooFewEvents
 )
 
 func newNoisyFit(r glm.Regression) (Mechanism, error) {
@@ -215,21 +204,18 @@ func (f Regression) Result(state engine.State) result.Answer {
 	n := math.Round(state.Scalar(keyCount))
 	a := result.Answer{Rows: &result.Rows{Used: int(n), About: true}, Glance: map[string]result.Number{"nobs": result.Number(n)}}
 	names := f.Names()
-	wider := 0.0
 	for i, c := range f.contrasts(state) {
 		estimate := cholesky.Dot(c, state[fit.KeyWeights])
 		if i == 0 {
 			estimate += s.Unit.Center
 		}
-		sampling := state[keySampling][i]
 		variance := state[keyVariances][i]
-		wider += math.Sqrt(variance/sampling) - 1
 		a.Terms = append(a.Terms, fit.NewTerm(names[i], f.Ratio, estimate, math.Sqrt(variance), 0))
 		a.Terms[i].Factors = f.Design.FactorsOf(len(names))[i]
 	}
 
-	a.Note = fmt.Sprintf("It makes the intervals %.0f %% wider. Patients with extreme values count less, so where the model fits them "+
-		"badly, the estimates differ from those without noise.", 100*wider/float64(f.size()))
+	a.Note = addWidening(a.Terms, state[keyNoiseless]) + " Patients with extreme values count less, so where the model fits them badly, the estimates " +
+		"differ from those without noise."
 	a.Model = f.Design.FittedModel(design.ScaleOf[f.Ratio], f.Outcome, a.Terms)
 	return a
 }
@@ -244,31 +230,8 @@ func (f Regression) contrasts(state engine.State) [][]float64 {
 	return all
 }
 
-func (f Regression) refusal(state engine.State) string {
-	const advice = "leave out variables, ask fewer questions in the study, or allow a larger epsilon"
-	unitNoise := state.Scalar(keyUnitNoise)
-
-	switch state.Scalar(keyRefused) {
-	case tooFewPatients:
-		// Version 0.2.0 did not store the noise, so the patients that are needed are unknown.
-		if unitNoise == 0 {
-			return tooNoisy
-		}
-		return fmt.Sprintf("too few patients for noise of this strength: %d coefficients need at least about %d; %s", f.size(),
-			RoundCount(f.MinPatients(unitNoise)), advice)
-	case tooFewEvents:
-		return fmt.Sprintf("too few events for noise of this strength: %d coefficients need at least about %d patients with each "+
-			"outcome; %s", f.size(), RoundCount(f.minInformation(unitNoise)), advice)
-	case notConverged:
-		return "the fit did not converge within the privacy budget, as happens when a variable nearly determines the outcome; " + advice
-	case outliersClipped:
-		return fmt.Sprintf("%s has extreme values that would bias a fit with noise: analyse its logarithm, or cap it in the dictionary",
-			f.Outcome.Name)
-	case intervalsUseless:
-		return fmt.Sprintf("noise would make a confidence interval more than %d times as wide; %s", maxWidening, advice)
-	}
-	return "no unique fit can be seen through the noise: a level is rare or has few events, or a variable nearly follows from " +
-		"others; " + advice
+func (Regression) Reveals() string {
+	return fit.RevealsCoefficients + ", and the totals in each step that lead there. The average and spread of each item."
 }
 
 // RoundCount rounds a number of patients to two digits.

@@ -8,6 +8,7 @@ const (
 	keyNoise          = "noise"       // the standard deviation of its noise
 	keySpent          = "spent"       // share of the budget so far
 	keyRefused        = "refused"     // the reason for a refusal
+	keyBlamed         = "blamed"      // the columns that it concerns most
 	keyCount          = "count"       // patients
 	keyRate           = "rate"        // share of events
 	keyUnitNoise      = "unit noise"  // noise of a sum with sensitivity 1 and the whole budget
@@ -19,8 +20,8 @@ const (
 	keyClip           = "clip"        // bound on the residuals
 	keyDerivatives    = "derivatives" // all sums of derivatives so far
 	keyNear           = "near"        // present if the next Newton step is the last
-	keySampling       = "sampling"    // variances of the coefficients without noise
-	keyVariances      = "variances"   // and with noise
+	keyVariances      = "variances"   // of the coefficients
+	keyNoiseless      = "noiseless"   // about those of an exact fit; releases up to 0.17.0 lack them
 	keyLegacyHessian  = "last"        // as version 0.2.0 stored it
 	keyLegacyNoise    = "blur"        // the noise in that Hessian
 	keyLegacyVariance = "variance"    // that version's residual variance

@@ -119,7 +119,7 @@ func (f Regression) learnLinear(state engine.State, values []float64, sd float64
 
 	factors := f.factor(hessian)
 	if _, frobenius := inverseNorms(factors); factors.Dependent != nil || hessianNoise*frobenius > maxHessianError {
-		return state.With(keyRefused, hessianHidden)
+		return f.refuseHidden(state, hessian, hessianNoise)
 	}
 
 	// Refuse if more than unitNoise residuals were clipped, beyond what the noise of that count explains.
@@ -140,7 +140,7 @@ func (f Regression) learnLinear(state engine.State, values []float64, sd float64
 
 	// The gradient at the end of the step is off by its own noise, and by the Hessian's noise times the step.
 	noise := norm(sd*clip, hessianNoise*norm(step...))
-	return f.withVariances(state, factors, hessianNoise, noise*noise, func(x []float64) float64 {
+	return f.withVariances(state, hessian, hessianNoise, noise*noise, residualVariance, func(x []float64) float64 {
 		return max(quadratic(meat, x), residualVariance*quadratic(hessian, x))
 	})
 }

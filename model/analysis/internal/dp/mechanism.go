@@ -19,6 +19,8 @@ type Mechanism interface {
 	Learn(state engine.State, values []float64, sd float64) engine.State
 	// Result returns the answer, or why there is none.
 	Result(state engine.State) result.Answer
+	// Reveals names what the hospitals learn, in sentences for those who approve a study.
+	Reveals() string
 }
 
 // BoundedSum is one sum of a mechanism.

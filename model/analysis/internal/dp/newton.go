@@ -37,7 +37,6 @@ const (
 	maxHessianError = 0.3 // relative error of the Hessian's inverse
 	maxRemainder    = 0.5 // of the linearisation, in standard errors
 	maxScoreSpread  = 0.7 // root mean square error of the patients' log-odds
-	maxWidening     = 5   // of a confidence interval by noise
 )
 
 // noisyDerivatives are the derivatives of the loss at some weights, from one sum or the average of several.
@@ -204,17 +203,17 @@ func (f Regression) finishLogistic(state engine.State) engine.State {
 	hessianError := s.hessianNoise * frobenius
 	switch {
 	case s.ridge > 0 || hessianError > maxHessianError:
-		return state.With(keyRefused, hessianHidden)
+		return f.refuseHidden(state, s.hessian, s.hessianNoise)
 	case trace+float64(s.variance*frobenius*frobenius) > maxScoreSpread*maxScoreSpread:
 		// tr(H⁻¹) from sampling plus variance·‖H⁻¹‖² from noise is the expected squared error of the whitened weights, and so the mean
 		// squared error of the patients' log-odds.
-		return state.With(keyRefused, hessianHidden)
+		return f.refuseHidden(state, s.hessian, s.hessianNoise)
 	case s.remainder > maxRemainder*math.Sqrt(1/frobenius+s.variance):
-		return state.With(keyRefused, notConverged)
+		return f.refuseUnconverged(state, s.weights)
 	}
 
 	state = state.With(fit.KeyWeights, num.Subtract(s.weights, s.step)...)
-	return f.withVariances(state, s.factors, s.hessianNoise, s.variance, func(x []float64) float64 {
+	return f.withVariances(state, s.hessian, s.hessianNoise, s.variance, 1, func(x []float64) float64 {
 		// The deficit is noisy, so only what exceeds its noise is subtracted.
 		information := quadratic(s.hessian, x)
 		deficit := quadratic(s.deficit, x) - float64(s.hessianNoise*cholesky.Dot(x, x))
@@ -222,10 +221,14 @@ func (f Regression) finishLogistic(state engine.State) engine.State {
 	})
 }
 
-// withVariances stores the sandwich variance of each coefficient, with and without noise. For x = H⁻¹c, sampling returns the
-// sampling variance of x·gradient; noise is the variance that the other errors add to each entry of the gradient.
-func (f Regression) withVariances(state engine.State, hessian *cholesky.Factors, hessianNoise, noise float64,
+// withVariances stores the sandwich variance of each coefficient, and the variance that an exact fit would have. For x = H⁻¹c, sampling
+// returns the sampling variance of x·gradient; noise is the variance that the other errors add to each entry of the gradient. dispersion
+// is the residual variance of a linear model, and 1 for a logistic one.
+func (f Regression) withVariances(state engine.State, upper []float64, hessianNoise, noise, dispersion float64,
 	sampling func(x []float64) float64) engine.State {
+	hessian := f.factor(upper)
+	unweighted := f.factor(f.unweighted(state, upper))
+
 	var without, with []float64
 	for _, c := range f.contrasts(state) {
 		x := hessian.Solve(hessian.Forward(c))
@@ -235,13 +238,11 @@ func (f Regression) withVariances(state engine.State, hessian *cholesky.Factors,
 		// cᵀx is the coefficient's model-based variance, so uncertain is the relative error of that variance.
 		uncertain := hessianNoise * square / cholesky.Dot(c, x)
 		own := sampling(x)
-		variance := (own + float64(noise*square)) * (1 + float64(4*uncertain*uncertain))
-		if !(variance <= maxWidening*maxWidening*own) {
-			return state.With(keyRefused, intervalsUseless)
-		}
-		without = append(without, own)
-		with = append(with, variance)
+		with = append(with, (own+float64(noise*square))*(1+float64(4*uncertain*uncertain)))
+
+		u := unweighted.Forward(c)
+		without = append(without, min(own, dispersion*cholesky.Dot(u, u)))
 	}
 
-	return state.With(keySampling, without...).With(keyVariances, with...)
+	return state.With(keyNoiseless, without...).With(keyVariances, with...)
 }
