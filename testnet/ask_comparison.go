@@ -134,7 +134,9 @@ func (r *AskReport) modelText(d *table.Dictionary) string {
 	}
 	answer.Note = ""
 	result := strings.Replace(report.Text(answer, d), answer.Question+"\n", "", 1)
-	text := r.checkText() + r.runText() + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.comparison.text()
+	equation := report.EquationText(answer)
+	result = strings.TrimSuffix(result, equation)
+	text := r.checkText() + r.runText() + equation + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.comparison.text()
 
 	cautions := []string{remarks}
 	for _, training := range r.Training {

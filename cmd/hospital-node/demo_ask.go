@@ -86,7 +86,7 @@ func (d *design) reseededCommand() string {
 	}
 
 	call := nnetcall.With(d.resolved.Call.Text, nnetcall.Option{Name: "seed", Value: "2"})
-	flags := typedFlags(d.flags, strings.Fields("json quiet verbose out outcome without model rounds rate decay test-fraction")...)
+	flags := typedFlags(d.flags, strings.Fields("json quiet verbose out outcome inputs without model rounds rate decay test-fraction")...)
 	return strings.Join(slices.Concat([]string{d.path()}, cli.QuoteAll(d.tables), flags, []string{"--ask", words.Shell(call)}), " ")
 }
 

@@ -80,7 +80,7 @@ func (d *design) define(row flagRow) {
 	case *float64:
 		d.flags.Float64Var(v, row.name, *v, row.usage)
 	case *[]string:
-		if v == &d.complete || v == &d.without || v == &d.keys.Helpers { // names have no commas, so commas may separate them
+		if v == &d.complete || v == &d.inputs || v == &d.without || v == &d.keys.Helpers { // names have no commas, so commas may separate them
 			d.flags.StringSliceVar(v, row.name, nil, row.usage)
 		} else {
 			d.flags.StringArrayVar(v, row.name, nil, row.usage)
@@ -99,7 +99,7 @@ func readsEnvironment(command studyCommand, name string) bool {
 	case proposeCommand:
 		return name == "ask"
 	}
-	return !slices.Contains([]string{"name", "purpose", "outcome", "without", "file", "reads", "exact"}, name)
+	return !slices.Contains([]string{"name", "purpose", "outcome", "inputs", "without", "file", "reads", "exact"}, name)
 }
 
 // given reports whether any of the flags was set.

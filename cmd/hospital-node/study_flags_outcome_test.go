@@ -83,6 +83,12 @@ func TestOutcomeAccountsForEveryColumn(t *testing.T) {
 		sound + `--levels 'course=["stable","relapse"]'`: {"The event is course = relapse"},
 		"--outcome 'Surv(futime, course)'":               {`--outcome 'Surv(futime, course == "relapse")' takes`, "--without site_of_relapse\n"},
 		"--outcome 'age > 60'":                           {"nnet(Age > 60 ~ .", "The dot stands for alk.phos,"},
+		"--inputs sex,age,admitted":                      {"The dot stands for Age, admitted and sex."},
+		"--inputs sex,age --without sex --privacy 3":     {"The dot stands for Age."},
+		"--inputs age,futim":                             {`--inputs futim: there is no such column; did you mean "futime"?`},
+		"--inputs age,course":                            {"--inputs course: the outcome is never an input"},
+		"--inputs age,patient_id":                        {"--inputs patient_id: the column cannot be used as a variable: it identifies"},
+		"--inputs age --without Age":                     {"--inputs leaves no input"},
 		"--without futim":                                {`no such column; did you mean "futime"?`},
 		"--without course":                               {"the outcome is never an input"},
 	} {

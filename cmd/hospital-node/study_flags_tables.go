@@ -82,6 +82,13 @@ func (d *design) unknownNames(dictionary *table.Dictionary) (names []string) {
 			}
 		}
 	}
+
+	// The call of --outcome has a dot in their place.
+	for _, name := range d.namedInputs() {
+		if (outcome.Data{Dictionary: dictionary}).Used([]string{name}) == nil {
+			names = append(names, strings.Trim(name, "` "))
+		}
+	}
 	return names
 }
 

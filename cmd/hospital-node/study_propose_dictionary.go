@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -52,6 +53,9 @@ func readDictionaryFile(file string) ([]byte, error) {
 	return text, nil
 }
 
+// onlyInputsRemark marks a dictionary that would silently narrow a later model of all columns.
+const onlyInputsRemark = "# Only the outcome and the columns of --inputs are listed.\n"
+
 // draftDictionary drafts a dictionary from one hospital's table. Its names are in lower case, unless it keeps the columns' spelling.
 func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSpelling bool) (proposedDictionary, error) {
 	if d.needsHeaders() {
@@ -65,9 +69,18 @@ func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSp
 	own.Options.KeepsSpelling = keepsSpelling
 	own.Options.Named = cohort.NamesIn(d.calls())
 	own.Options.LeavesMargin = d.epsilon == 0
+	if d.isAdaptive() && d.inputs != nil { // ε does not cover the dictionary, so it has no more than the study needs
+		own.Options.Selects = func(all *table.Dictionary, left []table.LeftOut) []string {
+			columns := slices.Concat(d.outcomeExpr().Names(), d.namedInputs(), d.completeNames())
+			return outcome.Data{Dictionary: all, LeftOut: left}.Used(columns)
+		}
+	}
 	draft, err := table.Describe(ctx, &own, nil)
 	if err != nil {
 		return proposedDictionary{}, cli.BadInput(err)
+	}
+	if own.Options.Selects != nil {
+		draft.Dictionary = onlyInputsRemark + draft.Dictionary
 	}
 	return proposedDictionary{
 		text:       []byte(draft.Dictionary),
@@ -133,8 +146,11 @@ func (p *flagProposal) defaultDictionary(ctx context.Context) (proposedDictionar
 	return p.draftFromTable(ctx, false)
 }
 
-// canLendDictionary reports whether a study's dictionary has the ranges that the design needs.
+// canLendDictionary reports whether a study's dictionary has the columns and the ranges that the design needs.
 func (p *flagProposal) canLendDictionary(e *catalogue.Entry) bool {
+	if p.design.inputs == nil && bytes.Contains(e.Dictionary(), []byte(onlyInputsRemark)) {
+		return false
+	}
 	return p.design.isAdaptive() || !catalogue.LacksRanges(e.Study.Spec.Variables())
 }
 

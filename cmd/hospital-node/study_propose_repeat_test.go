@@ -4,12 +4,14 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/table"
 )
 
 func TestARepeatedLineOutlivesAnAddedVariable(t *testing.T) {
@@ -101,6 +103,44 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f.expect(printed, "the first study needs a dictionary")
 	f.followAdvice(printed)
 	f.repeats = map[string]string{line: hash}
+	f.checkRepeats()
+}
+
+func TestNamedInputsDraftOnlyThemselvesAndPayOnce(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	f := newAgeingFederation(t)
+	const line = "--outcome readmitted --inputs age,Sex,bmi --without bmi --scheme shamir"
+	drafted := func(flags string) (printed string, variables []string) {
+		printed = f.run(exitInput, "study propose --home bern "+flags)
+		dictionary := f.read(regexp.MustCompile(`ask-\w{6}/dictionary.toml`).FindString(printed))
+		d, err := table.ParseDictionary([]byte(dictionary))
+		require.NoError(t, err)
+		for _, v := range d.Variables {
+			variables = append(variables, v.Name)
+		}
+		return printed, variables
+	}
+
+	printed, variables := drafted(line)
+	if want := []string{"age", "sex", "readmitted"}; !slices.Equal(variables, want) {
+		t.Errorf("the draft has %v, want %v", variables, want)
+	}
+	f.followAdvice(printed)
+	f.expect(f.run(exitOK, "study propose --home bern "+line), "Nothing was proposed")
+	f.repeats = map[string]string{line: f.propose(line)}
+
+	// Another input extends that dictionary, and a model of all columns does not inherit it.
+	if _, variables = drafted("--outcome readmitted --inputs age,egfr --scheme shamir"); len(variables) != 4 {
+		t.Errorf("the second draft has %v, want egfr added", variables)
+	}
+	if printed, variables = drafted("--outcome readmitted --scheme shamir"); len(variables) != 11 {
+		t.Errorf("the draft without --inputs has %v, want all columns", variables)
+	}
+
+	time.Sleep(time.Second) // so that the next study is the latest
+	f.followAdvice(printed)
 	f.checkRepeats()
 }
 

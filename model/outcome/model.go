@@ -26,6 +26,7 @@ type Spec struct {
 	Request     Request
 	Typed       string   // --outcome, for errors
 	Without     []string // --without
+	Inputs      []string // --inputs; nil: all columns
 	Stored      []string // the questions of the home's studies
 	WhyUnfilled string   // why the flags keep the call from filling gaps, or ""
 }
@@ -38,7 +39,8 @@ type Model struct {
 	Outcome formula.Expr // the left side of the formula
 
 	dot      []string        // the variables for which a bare dot stands, in the order of the dictionary
-	without  []string        // those that --without names, sorted
+	named    []string        // those that --inputs names, sorted
+	without  []string        // those that --without names or --inputs does not, sorted
 	unsuited []table.LeftOut // those that are left out by default
 
 	Determined     []string // those of unsuited that other inputs determine
@@ -66,11 +68,18 @@ func Resolve(data Data, spec Spec) (*Model, error) {
 	if err := m.readWithout(); err != nil {
 		return nil, err
 	}
+	if err := m.readInputs(); err != nil {
+		return nil, err
+	}
 	if err := m.chooseInputs(); err != nil {
 		if e := m.Outcome; e.Kind == formula.Name && data.Dictionary.Find(e.Text) == nil && strings.ContainsAny(e.Text, "<>=") {
 			err = fmt.Errorf("%w\nA comparison needs backticks around a header with blanks, as in '`Length of stay` > 7'", err)
 		}
 		return nil, fmt.Errorf("--outcome %s: %w", words.Shell(spec.Typed), err)
+	}
+
+	if unusable := Except(m.named, m.dot); len(unusable) > 0 {
+		return nil, fmt.Errorf("--inputs %s: it shares a source with the outcome, so name only other columns", words.Shell(unusable[0]))
 	}
 
 	m.writeCalls()
@@ -81,6 +90,9 @@ func Resolve(data Data, spec Spec) (*Model, error) {
 // it, so that a repeated command finds its draft and its study.
 func (m *Model) TypedCall() string {
 	r := m.spec.Request
+	if m.named != nil { // the other variables depend on the dictionary
+		return Write(r).Text + " of " + strings.Join(inFormula(m.named), ", ")
+	}
 	r.Without = m.without
 	return Write(r).Text
 }

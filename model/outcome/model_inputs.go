@@ -16,23 +16,11 @@ import (
 // readWithout finds the variables of --without. It accepts a column that is no variable anyway, as happens in one hospital's draft.
 func (m *Model) readWithout() error {
 	for _, name := range m.spec.Without {
-		name = strings.Trim(name, "` ")
-		v := m.findVariable(name)
-		left := cmp.Or(FindLeftOut(m.LeftOut, name), FindLeftOut(m.LeftOut, table.WithoutTwinNumber(name)))
-		switch {
-		case name == "":
-			return errors.New("--without has an empty name: separate the columns by single commas")
-		case v == nil && left == nil:
-			var known []string
-			for _, v := range m.Dictionary.Variables {
-				known = append(known, v.Name)
-			}
-			return fmt.Errorf("--without %s: there is no such column%s", words.Shell(name),
-				cmp.Or(strict.DidYouMean(name, known), "; the variables are "+words.And(known)))
-		case v == nil, v.File != nil, v.Identifier:
-		case slices.Contains(m.Outcome.Names(), v.Name):
-			return fmt.Errorf("--without %s: the outcome is never an input, so name only other columns", words.Shell(name))
-		default:
+		v, _, err := m.readColumn("--without", name)
+		if err != nil {
+			return err
+		}
+		if v != nil && v.File == nil && !v.Identifier {
 			m.without = words.Add(m.without, v.Name)
 		}
 	}
@@ -40,19 +28,87 @@ func (m *Model) readWithout() error {
 	return nil
 }
 
-// findVariable is [table.Dictionary.Called], except that crp_day_3 finds "CRP (day 3)", and a column that is left out finds no twin.
-func (m *Model) findVariable(name string) *table.Variable {
-	isLeftOut := slices.ContainsFunc(m.LeftOut, func(l table.LeftOut) bool { return l.Column == name })
-	if isLeftOut {
-		return m.Dictionary.Find(name)
+// readInputs finds the variables of --inputs that --without does not name, and leaves all others out.
+func (m *Model) readInputs() error {
+	if m.spec.Inputs == nil {
+		return nil
 	}
-	if v := m.Dictionary.Called(name); v != nil {
+
+	for _, name := range m.spec.Inputs {
+		v, left, err := m.readColumn("--inputs", name)
+		switch {
+		case err != nil:
+			return err
+		case v == nil:
+			return fmt.Errorf("--inputs %s: the column cannot be used as a variable: %s", words.Shell(name), left.Why)
+		case v.File != nil, v.Identifier:
+			return fmt.Errorf("--inputs %s: an identifier, a file or free text cannot be an input, so name only other columns", words.Shell(name))
+		case !slices.Contains(m.without, v.Name):
+			m.named = words.Add(m.named, v.Name)
+		}
+	}
+	if m.named == nil {
+		return errors.New("--inputs leaves no input: name at least one column that is not in --without")
+	}
+
+	used := slices.Concat(m.named, m.Outcome.Names())
+	for _, v := range m.Dictionary.Variables {
+		if v.File == nil && !v.Identifier && !slices.Contains(used, v.Name) {
+			m.without = words.Add(m.without, v.Name)
+		}
+	}
+	slices.Sort(m.named)
+	slices.Sort(m.without)
+	return nil
+}
+
+// readColumn returns the variable that a flag names, or else why its column is none. The outcome is an error.
+func (m *Model) readColumn(flag, name string) (*table.Variable, *table.LeftOut, error) {
+	name = strings.Trim(name, "` ")
+	v := m.findVariable(name)
+	left := cmp.Or(FindLeftOut(m.LeftOut, name), FindLeftOut(m.LeftOut, table.WithoutTwinNumber(name)))
+
+	switch {
+	case name == "":
+		return nil, nil, fmt.Errorf("%s has an empty name: separate the columns by single commas", flag)
+	case v == nil && left == nil:
+		var known []string
+		for _, v := range m.Dictionary.Variables {
+			known = append(known, v.Name)
+		}
+		return nil, nil, fmt.Errorf("%s %s: there is no such column%s", flag, words.Shell(name),
+			cmp.Or(strict.DidYouMean(name, known), "; the variables are "+words.And(known)))
+	case v != nil && slices.Contains(m.Outcome.Names(), v.Name):
+		return nil, nil, fmt.Errorf("%s %s: the outcome is never an input, so name only other columns", flag, words.Shell(name))
+	}
+	return v, left, nil
+}
+
+// Used returns the variables for some columns, or nil if one of them has none.
+func (data Data) Used(columns []string) (names []string) {
+	for _, column := range columns {
+		v := data.findVariable(strings.Trim(column, "` "))
+		if v == nil {
+			return nil
+		}
+		names = append(names, v.Name)
+	}
+	return names
+}
+
+// findVariable is [table.Dictionary.Called], except that crp_day_3 finds "CRP (day 3)", and a column that is left out finds no twin.
+func (data Data) findVariable(name string) *table.Variable {
+	isLeftOut := slices.ContainsFunc(data.LeftOut, func(l table.LeftOut) bool { return l.Column == name })
+	if isLeftOut {
+		return data.Dictionary.Find(name)
+	}
+	if v := data.Dictionary.Called(name); v != nil {
 		return v
 	}
 
-	for i, v := range m.Dictionary.Variables {
+	for i, v := range data.Dictionary.Variables {
 		if table.PlainName(v.Label+" "+v.Unit, "_") == table.PlainName(name, "_") {
-			return &m.Dictionary.Variables[i]
+			return &data.Dictionary.Variables[i]
 		}
 	}
 	return nil
@@ -76,7 +132,7 @@ func (m *Model) chooseInputs() error {
 			m.dot = append(m.dot, v.Name)
 		}
 	}
-	if m.IsGiven {
+	if m.IsGiven || m.named != nil {
 		return nil
 	}
 
@@ -121,8 +177,12 @@ func (m *Model) Inputs() []string {
 	return Except(m.dot, slices.Concat(m.without, columnsOf(m.unsuited)))
 }
 
-// AllLeftOut returns every column and variable that is neither an input nor the outcome.
+// AllLeftOut returns every column and variable that is neither an input nor the outcome. With --inputs it returns only those named there.
 func (m *Model) AllLeftOut() []table.LeftOut {
+	if m.named != nil {
+		return slices.Clone(m.unsuited)
+	}
+
 	isInput := func(l table.LeftOut) bool { return slices.Contains(m.dot, l.Column) } // it has another source than that column
 	left := slices.Concat(slices.DeleteFunc(slices.Clone(m.LeftOut), isInput), m.unsuited)
 

@@ -131,6 +131,7 @@ type section struct {
 	Patients  string
 	Figures   []drawn
 	Effects   template.HTML // of a network's inputs
+	Equation  *equation     // of a network that is a regression
 	Check     *drawn        // of a model
 	Tables    []tableView
 	Refused   string
@@ -173,6 +174,7 @@ func newSection(a analysis.Answer, d *table.Dictionary, sds map[string]float64) 
 		s.Patients = patients(a, d)
 	}
 	s.Tables = append(tables(a, d, sds), followUps(a, d)...)
+	s.Equation = equationOf(a)
 	s.addFigures(a, d)
 	if a.Network != nil { // it has no table, so how well it predicts is the answer
 		s.Explained = append(s.Remarks, s.Explained...)

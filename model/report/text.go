@@ -26,7 +26,7 @@ func Text(a analysis.Answer, d *table.Dictionary) string {
 	}
 
 	if a.Network != nil {
-		return strings.Map(visible, networkText(a, d))
+		return strings.Map(visible, networkText(a, d)) + EquationText(a)
 	}
 
 	texts := []string{heading(a, d)}
@@ -55,6 +55,9 @@ func Shown(a analysis.Answer, d *table.Dictionary) (tables [][][]string, lines [
 	}
 	for _, line := range remarks(a, d) {
 		lines = append(lines, strings.Map(visible, line))
+	}
+	if e := equationOf(a); e != nil {
+		return append(tables, e.Grid), append(e.Rules, lines...)
 	}
 	return tables, lines
 }

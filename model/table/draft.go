@@ -40,7 +40,7 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", m.Source(), err)
 		}
-		d = drafting.dictionary
+		d = drafting.selected(m.Options)
 		own = drafting.mappings[0]
 		draft.Report = reports[0]
 		draft.RareLevels = drafting.describeRareLevels()
@@ -71,6 +71,26 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		draft.Report.add(Finding{Message: "this is one table of an OMOP database, and a study reads one flat table", Hint: flattenAdvice})
 	}
 	return draft, nil
+}
+
+// selected returns the drafted variables that [Options.Selects] keeps, and lists the others as left out.
+func (d *drafter) selected(options Options) *Dictionary {
+	if options.Selects == nil {
+		return d.dictionary
+	}
+	names := options.Selects(d.dictionary, d.left)
+	if names == nil {
+		return d.dictionary
+	}
+
+	some := d.dictionary.Only(names)
+	for _, v := range d.dictionary.Variables {
+		if some.Find(v.Name) == nil {
+			d.left = append(d.left, LeftOut{Column: v.Name, Why: "the study does not use it"})
+			d.rare = slices.DeleteFunc(d.rare, func(levels string) bool { return strings.HasPrefix(levels, v.Name+" = ") })
+		}
+	}
+	return some
 }
 
 // askOrder asks a person to check the levels that a draft could only sort by the alphabet. Once they stand in a file, their order counts

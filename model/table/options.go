@@ -36,6 +36,8 @@ type Options struct {
 	WithoutRanges bool
 	// Refuses tells a draft which columns must leave no trace in it. It may be nil.
 	Refuses func(header string) bool
+	// Selects chooses those variables of a draft that it keeps. If it is nil or returns nil, all are kept.
+	Selects func(all *Dictionary, left []LeftOut) []string
 	// KeepsSpelling tells a draft to name variables exactly as their columns, where formulas allow that.
 	KeepsSpelling bool
 

@@ -143,6 +143,8 @@ type ForProgram struct {
 	Shown   [][][]string  `json:"shown"`           // tables for people; the first row of each is the header
 	Remarks []string      `json:"remarks"`         // below them
 
+	// Equation is set if Model is a network without hidden layers.
+	Equation *fitted.Equation `json:"equation,omitempty"`
 	// Interpolated says that a survival curve has points at the ends of intervals and is linear between them, not a step function.
 	Interpolated bool `json:"interpolated,omitempty"`
 	// MethodNote is the part of Note that Text leaves out, because it is much the same in every run.
@@ -155,6 +157,7 @@ func ForPrograms(p report.Page, exact bool) []ForProgram {
 	for i, answer := range p.Answers {
 		one := ForProgram{Answer: answer, Model: modelfile.Fitted(answer, p)}
 		one.Text = curve.Annotate(report.Text(answer, p.Dictionary), i+1, p.Trainings)
+		one.Equation = answer.Model.Equation()
 		one.MethodNote = answer.NoteFacts.OnMethod()
 		one.Interpolated = answer.Intervals
 		one.Shown, one.Remarks = report.Shown(answer, p.Dictionary)
