@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -67,6 +68,13 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 		if len(counted) != 4 || s.Round != 22 || s.Tested[1] < 120 || s.Tested[1] > 220 || !(s.All.Loss > 0.3 && s.All.Loss < 0.75) {
 			t.Errorf("%s counts %v and scores %+v, want all four, round 22, and a third of 500 patients", flags, counted, s)
 		}
+
+		tested := fmt.Sprint(s.Tested)
+		require.NoError(t, json.Unmarshal([]byte(exact.read("runs/away-0-seed-1.json")), &saved))
+		if want := fmt.Sprint(saved.Run.Scores.Tested); tested != want {
+			t.Errorf("%s has %s test patients, want the exact sweep's %s", flags, tested, want)
+		}
+		own.expect(own.read("report.html"), "a regression to predict", "Training alone, the best hospital")
 	}
 }
 

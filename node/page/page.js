@@ -47,24 +47,26 @@ async function refreshInTurn() {
 
 function listen(since) {
   const events = new EventSource("/live?since=" + since);
-  let silence;
-  const lose = () => {
+  let silence, hasAnswered = false;
+  const lose = (isSure) => {
     clearTimeout(silence);
     events.close();
-    stale.hidden = false;
-    setTimeout(listen, retryInterval, "");
+    if (isSure) stale.hidden = false;
+    setTimeout(listen, isSure ? retryInterval : retryInterval / 4, "");
   };
   const hear = () => {
     clearTimeout(silence);
-    silence = setTimeout(lose, maxSilence);
+    silence = setTimeout(lose, maxSilence, true);
   };
 
   hear();
-  events.onerror = lose;
+  events.onerror = () => lose(!hasAnswered); // a download or a proxy may end the stream of a node that is well
   events.onmessage = ({ data }) => {
+    hasAnswered = true;
     hear();
     if (data === "changed") refreshInTurn();
   };
 }
 
-if (stale) listen(document.getElementById("nav").dataset.version);
+// A message answers a form, so its address would fetch another page.
+if (stale && !document.querySelector("main.alone")) listen(document.getElementById("nav").dataset.version);

@@ -231,7 +231,9 @@ func (s *state) setOverview(o overview) {
 		case now.Paused != nil && s.pause == nil && !s.isStarting():
 			s.pause = now.Paused
 			s.note(warning, "%s", now.Paused)
-		case now.Paused == nil && s.pause != nil:
+		case now.Paused != nil && s.pause != nil:
+			s.pause = now.Paused
+		case s.pause != nil:
 			// A node also ends its pause if the round needs fewer hospitals, and another node that is asked may not have begun one.
 			online := len(s.hospitals) - s.away().Len()
 			if online > s.pause.Online && online >= s.pause.Needed && !now.State.Closed() {

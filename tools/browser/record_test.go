@@ -54,3 +54,34 @@ func TestAKilledHospitalsRecord(t *testing.T) {
 	do(t, anna, "reads the register", click(".acts a"), says("totals over the patients of 3 or more hospitals."), says("East was missing"))
 	f.must("record", "verify", "--home", f.home("east"))
 }
+
+// TestTheBudgetBeforeAndAfterAStudy follows the default training, which is private.
+func TestTheBudgetBeforeAndAfterAStudy(t *testing.T) {
+	t.Parallel()
+	folder := t.TempDir()
+	files := map[string]string{"dictionary.toml": dictionary}
+	var tables []string
+	for i, name := range []string{"aachen", "bern", "chur"} {
+		files[name+".csv"] = invented(uint64(i), 600)
+		tables = append(tables, filepath.Join(folder, name+".csv"))
+	}
+	write(t, folder, files)
+	f := start(t, tables...)
+	f.until("No studies yet", "study", "list", "--home", f.home("chur"))
+	f.must("study", "propose", "--outcome", "readmitted", "--name", "risk", "--dictionary", filepath.Join(folder, "dictionary.toml"),
+		"--scheme", "shamir", "--home", f.home("aachen"))
+
+	anna := open(t)
+	chur := f.enter(anna, "chur", "Anna Weber")
+	do(t, anna, "reads the budget", says("One study waits"), says("Studies have spent epsilon = 0.00"), says("5 trainings at epsilon = 3 remain"),
+		click(".button"), says("does Chur take part?"), says("leaving enough for 4 more"))
+	look(t, anna, "budget-before", "")
+	do(t, anna, "approves", click("button[value=yes]"), chromedp.WaitNotPresent("form.decide"))
+
+	f.until("risk +asked", "study", "list", "--home", f.home("bern"))
+	f.must("study", "show", "risk", "--home", f.home("bern"))
+	f.must("study", "approve", "risk", "--home", f.home("bern"))
+	do(t, anna, "reads what remains", says("Read the results"), chromedp.Navigate(chur+"/"), says("Trains a model of"),
+		says("4 trainings at epsilon = 3 remain"))
+	look(t, anna, "budget-after", "")
+}
