@@ -134,7 +134,7 @@ func (s sample) quantile(p float64) float64 {
 	return below + fraction*(above-below)
 }
 
-// metrics returns the names of all metrics of the kept models. The first is the one that reports lead with: a loss, if there is one.
+// metrics returns the names of all metrics of the kept models. The first is the one that reports lead with, usually a loss.
 func (r *Report) metrics() []string {
 	names := map[string]bool{}
 	for _, run := range r.runs {
@@ -147,6 +147,9 @@ func (r *Report) metrics() []string {
 
 	rank := func(name string) int {
 		switch {
+		// A network's loss of a number is in units of its own estimate of the spread, so the losses of two models do not compare.
+		case name == "mse" && r.runs[0].Setting.Asks:
+			return -1
 		case name == lossMetric:
 			return 0
 		case strings.Contains(strings.ToLower(name), lossMetric):

@@ -75,3 +75,11 @@ func TestThePageStandsAlone(t *testing.T) {
 		}
 	}
 }
+
+func TestNetworksOfANumberAreComparedByTheirError(t *testing.T) {
+	run := &Run{Setting: Setting{Asks: true}, Scores: &Scores{All: Metrics{"loss": 0.72, "mse": 99}}}
+	r := &Report{runs: []*Run{run}, baselines: []*Baselines{{Alone: []Metrics{{"loss": 0.65, "mse": 101}}}}}
+	if got := r.describeAlone(); !strings.Contains(got, "mean mse of 101") || !ruleOf("mse").Least {
+		t.Errorf("got %q, want the error of 101, of which less is better", got)
+	}
+}

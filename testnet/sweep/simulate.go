@@ -67,6 +67,7 @@ type Attendance struct {
 // Setting holds what a report says about the federation of a run.
 type Setting struct {
 	Subject     string   `json:"subject,omitempty"` // what is trained or asked
+	Asks        bool     `json:"asks,omitempty"`    // the study has questions, as opposed to a task or a program
 	Scheme      string   `json:"scheme"`
 	Tolerated   int      `json:"tolerated"` // hospitals that may be offline in the least demanding round
 	NeedsAll    bool     `json:"needs_all"` // in some round
@@ -365,6 +366,7 @@ func (s *simulation) setting() Setting {
 	most := t.Parties - t.SmallestSet()
 	setting := Setting{
 		Subject:       describeSubject(s.Study),
+		Asks:          s.Study.Asks(),
 		Scheme:        s.Study.Scheme,
 		Assumptions:   s.Assumptions(s.run.trainingRounds() > 0),
 		Warnings:      s.Warnings,
