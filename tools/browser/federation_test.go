@@ -65,6 +65,12 @@ func start(t *testing.T, more ...string) *federation {
 
 // launch runs `testnet up`, which resumes a testnet that was stopped.
 func (f *federation) launch(more ...string) {
+	f.t.Helper()
+	f.spawn(append([]string{"testnet", "up", "--dir", f.dir}, more...)...)
+}
+
+// spawn starts a command that runs until the test ends. output and stop are those of the latest.
+func (f *federation) spawn(args ...string) {
 	t := f.t
 	t.Helper()
 	f.output = filepath.Join(t.TempDir(), "output")
@@ -74,7 +80,7 @@ func (f *federation) launch(more ...string) {
 	}
 	defer output.Close()
 
-	run := exec.Command(f.program, append([]string{"testnet", "up", "--dir", f.dir}, more...)...)
+	run := exec.Command(f.program, args...)
 	run.Stdout, run.Stderr = output, output
 	run.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM} // also when this test is killed
 	started, ended := make(chan error), make(chan error, 1)

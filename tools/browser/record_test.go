@@ -61,13 +61,21 @@ func TestTheBudgetBeforeAndAfterAStudy(t *testing.T) {
 	folder := t.TempDir()
 	files := map[string]string{"dictionary.toml": dictionary}
 	var tables []string
-	for i, name := range []string{"aachen", "bern", "chur"} {
+	names := []string{"aachen", "bern", "chur"}
+	for i, name := range names {
 		files[name+".csv"] = invented(uint64(i), 600)
 		tables = append(tables, filepath.Join(folder, name+".csv"))
 	}
 	write(t, folder, files)
 	f := start(t, tables...)
-	f.until("No studies yet", "study", "list", "--home", f.home("chur"))
+	f.printed("No study is proposed yet")
+
+	// A testnet charges no budget, so its homes get ordinary nodes.
+	f.stop()
+	for _, name := range names {
+		f.spawn("run", "--home", f.home(name))
+		f.until("/enter/", "page", "--for", "IT", "--home", f.home(name))
+	}
 	f.must("study", "propose", "--outcome", "readmitted", "--name", "risk", "--dictionary", filepath.Join(folder, "dictionary.toml"),
 		"--scheme", "shamir", "--home", f.home("aachen"))
 
