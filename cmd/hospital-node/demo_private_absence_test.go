@@ -69,7 +69,7 @@ func TestThePrivateRowOfADemoIsTheSavedModel(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	w := &workspace{t: t, dir: t.TempDir()}
+	w := newWorkspace(t, "dropouts")
 	random := rand.New(rand.NewPCG(1, 2))
 	for _, h := range []struct {
 		name     string

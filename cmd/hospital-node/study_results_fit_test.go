@@ -20,21 +20,21 @@ import (
 	"consilium/model"
 )
 
-// writeValley writes threeTables, whose risk is lowest at a sodium of 140. Glucose has no effect, and is in mmol/l at Chur.
+// writeValley writes threeTables, whose risk is lowest at a sodium of 140. Glucose has no effect, and is much lower at Chur.
 func (w *workspace) writeValley() {
 	random := rand.New(rand.NewPCG(1, 2))
-	for i, unit := range []float64{1, 1, 18} {
+	for i, spread := range []float64{200, 200, 20} {
 		rows := "sodium,glucose,ill\n"
 		for range 500 {
 			sodium := 130 + random.IntN(21)
 			risk := model.Sigmoid(math.Pow(float64(sodium-140), 2)/20 - 2)
-			rows += fmt.Sprintf("%d,%.1f,%d\n", sodium, (60+200*random.Float64())/unit, int(risk+random.Float64()))
+			rows += fmt.Sprintf("%d,%.1f,%d\n", sodium, 60+spread*random.Float64(), int(risk+random.Float64()))
 		}
 		w.write(strings.Fields(threeTables)[i], rows)
 	}
 }
 
-func TestADemoShowsAValleyAndAnotherUnit(t *testing.T) {
+func TestADemoShowsAValleyAndAnUnusualHospital(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
