@@ -28,7 +28,7 @@ func TestARehearsalHonoursEveryKey(t *testing.T) {
 		"reveals": "['hospital-1']", "population": "'old'", "complete": "['bmi']", "carry": "false", "helpers": "['university']",
 		"best": "'accuracy'", "selection": "'votes'", "stopping": "'present'", "scheme": "'masked'", "smallest_set": "6",
 		"privacy.epsilon": "3.5", "privacy.delta": "1e-6\nprivacy.epsilon = 3", "quorum": "'safe'", "packing": "1", "sliced": "false",
-		"hybrid": "true\nscheme = 'paillier'", "tick": "'30ms'", "thresholds.liars": "1", "thresholds.dropouts": "1", "colluders": "2",
+		"exact": "true", "hybrid": "true\nscheme = 'paillier'", "tick": "'30ms'", "thresholds.liars": "1", "thresholds.dropouts": "1", "colluders": "2",
 	}
 	elsewhere := map[string]string{
 		"reveal":      "a computation on shares has no rounds of sums, and is tested by its answers",
