@@ -1,6 +1,7 @@
 package testnet
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -73,8 +74,8 @@ func (c modelComparison) text() string {
 // describeBetterAlone names the hospital whose own model is clearly better than the joint one, or returns "". alone has a model for
 // each hospital.
 func (ask AskOptions) describeBetterAlone(alone []curve.Point, joint curve.Point) string {
-	// The second term is the largest standard error of a proportion, so that few test patients raise no alarm.
-	margin := max(0.03, 0.5/math.Sqrt(float64(joint.Tested)))
+	// The second term is the largest standard error of a proportion, so that few test patients or few events among them raise no alarm.
+	margin := max(0.03, 0.5/math.Sqrt(float64(cmp.Or(joint.Scarcer, joint.Tested))))
 
 	for _, metric := range []string{"auc", "concordance", "r.squared", "accuracy"} {
 		together, isMeasured := joint.Metrics[metric]

@@ -100,7 +100,7 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 
 	// An exact study drafts ranges, and its dictionary is then the latest.
 	printed = f.run(exitInput, "study propose --home bern --ask 'lm(bmi ~ age)'")
-	f.expect(printed, "the first study needs a dictionary")
+	f.expect(printed, "this study needs a new dictionary")
 	f.followAdvice(printed)
 	f.repeats = map[string]string{line: hash}
 	f.checkRepeats()

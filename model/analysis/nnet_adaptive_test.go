@@ -364,7 +364,8 @@ func TestAdaptiveModelsPredictWithoutRanges(t *testing.T) {
 		if mse, stated := a.Glance["mse"]; stated && !(math.Abs(float64(mse)/ofModel-1) <= 0.3) {
 			t.Errorf("%s states a squared error of %v, want about %v", adaptiveCalls[i], mse, ofModel)
 		}
-		const want = "Inputs: age, marker (with gaps), smoker (3 levels). Too rare for this noise: dialysis."
+		const want = "Inputs: age, marker (with gaps), smoker (4 levels, of which pipe is too rare for a weight of its own). " +
+			"Too rare for this noise: dialysis."
 		if !strings.Contains(a.Note, want) || a.Rows.Told() != 2000 {
 			t.Errorf("%s has %d patients and the note %q, want 2000 and %q", adaptiveCalls[i], a.Rows.Told(), a.Note, want)
 		}
@@ -437,7 +438,8 @@ func TestAdaptiveTrainingEndsAfterTheCountOfTooFewEvents(t *testing.T) {
 		n := privateNetwork(t, rangeless, call, 3, 4)
 		sums := 0
 		a := n.questions.Answer(trainWithNoise(t, n, tables, 1, func(Known, [32]byte) { sums++ }))[0]
-		if sums != 1 || a.Model != nil || !regexp.MustCompile(`too few events.*epsilon = 3\b.*about 50 .*--exact`).MatchString(a.Refused) {
+		want := regexp.MustCompile(`too few events.*epsilon = 3\b.*about 50\. .*noise itself, and 100 .*enough.*--exact`)
+		if sums != 1 || a.Model != nil || !want.MatchString(a.Refused) {
 			t.Errorf("%s: %d sums, and the refusal %q, want one sum, too few events, and --exact", call, sums, a.Refused)
 		}
 	}

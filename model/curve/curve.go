@@ -8,6 +8,10 @@ type Point struct {
 	Metrics map[string]float64 `json:"metrics"`
 	Tested  int                `json:"tested"`
 
+	// Scarcer counts the test examples that limit the precision of an AUC or a concordance: the rarer class, or the events among survival
+	// times. Only an evaluation of pooled tables sets it.
+	Scarcer int `json:"-"`
+
 	// Weights has the denominator, per test example, of each metric that is a mean over something else, such as lesions. Only a
 	// hospital's evaluation of a kept model sets it.
 	Weights map[string]float64 `json:"-"`

@@ -276,14 +276,14 @@ func TestIndicatorsOfGapsAndTheCutoffInAnotherRuntime(t *testing.T) {
 	}
 	m := &fitted.Model{Scale: fitted.Value, Network: network, Dictionary: d}
 
-	options := table.Options{Tolerance: &table.Tolerance{Predicts: true}}
-	text := "dose,ward\n1,east\n1e6,west\n-1e12,east\nNA,west\n1,annex\n"
+	options := table.Options{Tolerance: &table.Tolerance{Codes: network.CodesBeyondCutoff(), Predicts: true}}
+	text := "dose,ward\n1,east\n1e6,west\n-1e12,east\nNA,west\n1,annex\n999,west\n"
 	rows, _, err := table.Read([]byte(text), &table.Mapping{Lenient: true, Options: options}, d)
 	require.NoError(t, err)
 
-	inputs := map[string][]any{"dose": {1, 1e6, -1e12, nil, 1}, "ward": {"east", "west", "east", "west", "annex"}}
+	inputs := map[string][]any{"dose": {1, 1e6, -1e12, nil, 1, 999}, "ward": {"east", "west", "east", "west", "annex", "west"}}
 	got := runOn(t, m, inputs).Predictions
-	for row, want := range []float64{0.6, 2.45, -2.15, -0.95, 2.55} {
+	for row, want := range []float64{0.6, 2.45, -2.15, -0.95, 2.55, -0.95} {
 		if own := m.Predict(rows)[row]; got[row] == nil || !(math.Abs(*got[row]-want) <= 1e-9) || !(math.Abs(own-want) <= 1e-9) {
 			t.Errorf("row %d: onnxruntime says %v and this program %v, want %v", row, first(got[row:row+1]), own, want)
 		}

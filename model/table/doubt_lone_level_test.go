@@ -82,6 +82,34 @@ func TestADraftSaysHowToKeepAColumnOfYesOrNothing(t *testing.T) {
 	}
 }
 
+func TestADraftKeepsAnInputOfYesOrNothingWithItsRecode(t *testing.T) {
+	const line = `recode.x = { "" = "no" }`
+	for _, isPrivate := range []bool{false, true} {
+		m := fileWith(t, "ward.csv", invent("age;x", 200, func(i int) string { return plainNumber(float64(i%40)) + ";" + inTurn("yes|")(i) }))
+		m.Options = Options{HasDot: true, WithoutRanges: isPrivate, ListsCodes: true, Training: &Training{Decisive: []string{"age"}}}
+		_, _, _, left, err := Together(t.Context(), []*Mapping{m}, nil)
+		require.NoError(t, err)
+		if len(left) != 1 || !strings.Contains(left[0].Why, line) || !strings.Contains(left[0].Why, `file = "ward.csv"`) {
+			t.Errorf("left out %v, want x with both lines of its table.toml", left)
+		}
+
+		answer, err := ParseMapping([]byte(line))
+		require.NoError(t, err)
+		m.Recode = answer.Recode
+		_, tables, _, left, err := Together(t.Context(), []*Mapping{m}, nil)
+		require.NoError(t, err)
+		if len(left) > 0 || CountValues(tables[0].Columns["x"], func(x float64) bool { return x == 0 }) != 100 {
+			t.Errorf("a rehearsal leaves out %v, and reads %v", left, tables[0].Columns["x"])
+		}
+
+		draft, err := Describe(t.Context(), m, nil)
+		require.NoError(t, err)
+		if !strings.Contains(draft.Dictionary, `levels = ["no", "yes"]`) {
+			t.Errorf("a proposal drafts:\n%s", draft.Dictionary)
+		}
+	}
+}
+
 func TestADraftAsksAboutAnOutcomeOfYesOrNothing(t *testing.T) {
 	for _, c := range []struct{ cells, line, levels string }{
 		{"yes|", `recode.x = { "" = "no" }`, `["no", "yes"]`},

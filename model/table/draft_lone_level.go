@@ -11,13 +11,10 @@ import (
 var oppositeLevels = map[string]string{"1": "0", "0": "1", "true": "false", "y": "n", "ja": "nein", "dead": "alive", "alive": "dead"}
 
 // draftLoneLevel makes a category of a column of "yes" or nothing, if table.toml says what nothing means. Otherwise it returns why the
-// column is left out: for an outcome the question of [loader.doubtLoneLevels], and else the given reason.
+// column is left out: the question of [loader.doubtLoneLevels] if that is open, and else the given reason.
 func (d *drafter) draftLoneLevel(v *Variable, p *profile, why string) string {
-	isOutcome := d.options.Training != nil && slices.ContainsFunc(d.options.Training.Decisive, func(name string) bool {
-		return strings.EqualFold(name, v.Name) || VariableName(name) == VariableName(p.name)
-	})
 	c := p.countValues()
-	if !c.isConstant() || p.holdsIdentifiers() || d.unattended && !isOutcome { // the dot of a saved run must gain no input
+	if !c.isConstant() || p.holdsIdentifiers() {
 		return why
 	}
 
@@ -42,7 +39,7 @@ func (d *drafter) draftLoneLevel(v *Variable, p *profile, why string) string {
 	}
 
 	isAnswered := slices.ContainsFunc(gaps, func(gap string) bool { return d.mappings[0].Recode[v.Name][gap] != nil })
-	if !isOutcome || gaps == nil || isAnswered {
+	if gaps == nil || isAnswered {
 		return why
 	}
 	other := "no"
@@ -50,8 +47,20 @@ func (d *drafter) draftLoneLevel(v *Variable, p *profile, why string) string {
 		other = "yes"
 	}
 	other = cmp.Or(oppositeLevels[strings.ToLower(lone)], other)
-	return fmt.Sprintf("its only value is %q, and the other rows are empty. If empty means %q, write %s in table.toml, and import or name "+
-		"that file. If it means unknown, list both levels in a file for --dictionary", lone, other, d.mappings[0].recodeLine(v.Name, gaps, other))
+	return fmt.Sprintf("its only value is %q, and the other rows are empty. If empty means %q, write %s in a table.toml, below the line %s, "+
+		"and import or name that file. If it means unknown, list both levels in a dictionary",
+		lone, other, d.mappings[0].recodeLine(v.Name, gaps, other), d.mappings[0].sourceLine())
+}
+
+// sourceLine returns the line by which a table.toml beside the export names it.
+func (m *Mapping) sourceLine() string {
+	switch {
+	case len(m.Command) > 0:
+		return "command = […]"
+	case m.Stored != NotStored: // a snapshot has not the export's name
+		return `file = "…" with the name of the export`
+	}
+	return "file = " + tomlText(m.Source())
 }
 
 // meaningOf returns what a variable's text is recoded to, or "".

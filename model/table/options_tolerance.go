@@ -12,6 +12,9 @@ type Tolerance struct {
 	Selecting  []string // in a subset, or under complete
 	Population string   // the name of the study's population in the dictionary, or ""
 
+	// Codes has, by input, further numbers that mean missing, although the range includes them.
+	Codes map[string][]float64
+
 	Predicts bool // the rows are new patients, and enter no sum
 	// IsPrivate is for adaptive = TRUE. No value then depends on another patient's, since noise covers only a patient's own contribution.
 	IsPrivate bool

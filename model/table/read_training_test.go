@@ -164,3 +164,9 @@ func TestADraftGivesTheTrueReasonForAMissingColumn(t *testing.T) {
 		}
 	}
 }
+
+func TestAColumnThatDiffersOnlyInCaseNeedsNoNote(t *testing.T) {
+	if _, report := readText(t, "[variable]\nage = { range = [0, 100] }", "", "AGE\n61\n72"); len(report.Findings) > 0 {
+		t.Errorf("want no finding:\n%s", report.Text(false))
+	}
+}

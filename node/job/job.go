@@ -147,8 +147,9 @@ func (p Place) Refuse(study string, why error) error {
 		return nil
 	}
 	if _, misfits := errors.AsType[*MisfitError](why); misfits {
-		why = fmt.Errorf("%w\n`hospital-node data describe --study %s --home DIR` drafts how to read the table for it. If the values "+
-			"are right, the proposer has to widen the dictionary, or leave the variable out", why, study)
+		why = fmt.Errorf("%w\n`hospital-node data describe --study %s` drafts how to read the table for it. An edit of the table or of its "+
+			"table.toml counts once `hospital-node data add FILE` has imported it. If the values are "+
+			"right, the proposer has to widen the dictionary, or leave the variable out", why, study)
 	}
 	return fmt.Errorf("%s cannot take part in %s yet: %w", words.Name(p.Roster.Name(p.Self)), study, why)
 }

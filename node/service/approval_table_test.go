@@ -101,8 +101,8 @@ func TestAnOutcomeOfYesOrNothingStopsTheApprovalUntilItIsAnswered(t *testing.T) 
 			return err
 		}
 		require.NoError(t, approve(1))
-		if err := approve(2); err == nil || !strings.Contains(err.Error(), line) {
-			t.Fatalf("got %v, want a refusal with %s", err, line)
+		if err := approve(2); err == nil || !strings.Contains(err.Error(), line) || !strings.Contains(err.Error(), "data add FILE") {
+			t.Fatalf("got %v, want a refusal with %s and the import", err, line)
 		}
 
 		snapshot, err := tables.Current(t.Context(), f.Homes[2])

@@ -190,7 +190,8 @@ func (t *Tracker) obstacles(p rounds.Progress, v View, now time.Time) (*health.P
 		}, protocol.Set{}
 	}
 	if paused, missing := v.pause(p.Smallest, required); paused != nil {
-		if missing.And(required).Len() > 0 {
+		needsAll := Needed(v.Roster.Thresholds(), p.Smallest) == len(v.Roster.Members) // whatever has been summed before
+		if missing.And(required).Len() > 0 && !needsAll {
 			paused.EarlierStudy = p.Missed.Study
 		}
 		return paused, missing

@@ -61,6 +61,20 @@ func TestPauseAndBlame(t *testing.T) {
 	}
 }
 
+func TestAnEarlierStudyIsNamedOnlyIfItMakesAHospitalNecessary(t *testing.T) {
+	members := nodetest.Honest(t, 4).Roster
+	view := View{Roster: members, Self: 1, Participants: protocol.AllOf(4), Online: protocol.AllOf(3)}
+	missed := &rounds.SetError{Study: "first", Hospitals: []string{members.Name(4)}}
+
+	for smallest, want := range map[int]string{3: "first", 4: ""} {
+		var tracker Tracker
+		tracker.Observe(rounds.Progress{Smallest: smallest, Missed: missed}, time.Time{})
+		if p := tracker.Condition(view, time.Unix(1000, 0)).Paused; p == nil || p.EarlierStudy != want {
+			t.Errorf("a sum of at least %d: got %#v, want the earlier study %q", smallest, p, want)
+		}
+	}
+}
+
 func TestAnExhaustedRoundAwaitsNobody(t *testing.T) {
 	var tracker Tracker
 	tracker.Observe(rounds.Progress{Smallest: 4, Status: protocol.Status{Exhausted: true}}, time.Time{})

@@ -27,3 +27,19 @@ func TestAdviceInATestnetNamesTheHomeThatCanFollowIt(t *testing.T) {
 		}
 	}
 }
+
+func TestAdviceRepeatsATypedHome(t *testing.T) {
+	const forAnother = "North can end it with `hospital-node study stop a`."
+	for text, want := range map[string]string{
+		"If you agree: `hospital-node study approve a --exact`": "If you agree: `hospital-node study approve a --exact --home bern`",
+		"import it with `hospital-node data add`":               "import it with `hospital-node data add --home bern`",
+		forAnother: forAnother,
+	} {
+		if got := (&App{home: "bern", isHomeTyped: true}).completeAdvice(text); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if got := (&App{home: "bern", isHomeTyped: true, Remote: true}).completeAdvice(text); got != text {
+			t.Errorf("over ssh got %q, want %q", got, text)
+		}
+	}
+}

@@ -33,9 +33,10 @@ type App struct {
 	Stays   bool // the command is a daemon, so progress goes to its log
 	Remote  bool // the command came over ssh, from a user who may ask but not approve
 
-	Args     []string // as typed
-	home     string   // of the command, or empty
-	switched bool     // root has typed the command, which runs as the owner of the home
+	Args        []string // as typed
+	home        string   // of the command, or empty
+	isHomeTyped bool     // and not from the environment
+	switched    bool     // root has typed the command, which runs as the owner of the home
 
 	namesakes []catalogue.Namesake // of the studies that the command has found by name
 

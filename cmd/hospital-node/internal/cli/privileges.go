@@ -40,6 +40,7 @@ var pathFlags = []string{"data", "dictionary", "files", "identity", "model", "ou
 func (a *App) ActAsOwner(cmd *cobra.Command, args []string) error {
 	if flag := cmd.Flags().Lookup("home"); flag != nil {
 		a.home = flag.Value.String()
+		a.isHomeTyped = flag.Changed && flag.Annotations[EnvAnnotation] == nil
 	}
 	if a.home == "" || os.Geteuid() != 0 {
 		return nil

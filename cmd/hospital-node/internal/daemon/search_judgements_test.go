@@ -158,7 +158,7 @@ func (s *schedule) decide(h *hospital, f *facts) {
 // mayWaitForGood reports whether a pause is one of the exceptions to the promise of progress (docs/dropouts.md), and names a hospital
 // that has lost its log. No study may wait for one that has said no.
 func (s *schedule) mayWaitForGood(p *health.Pause, decisions []service.Decision) bool {
-	if p == nil || !p.Indispensable && p.EarlierStudy == "" && len(p.Lost) == 0 {
+	if p == nil || !p.Indispensable && p.EarlierStudy == "" && p.Needed < p.Hospitals && len(p.Lost) == 0 { // a sum of all names no study
 		return false
 	}
 

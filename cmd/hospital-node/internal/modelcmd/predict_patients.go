@@ -60,7 +60,7 @@ func readPatientsFor(ctx context.Context, model *fitted.Model, data []byte, m ta
 	isTolerant := model.Network != nil && model.Network.Tolerant
 	if isTolerant {
 		population, _ := formula.Parse(model.Population) // without one, it has no names
-		m.Options.Tolerance = &table.Tolerance{Selecting: population.Names(), Predicts: true}
+		m.Options.Tolerance = &table.Tolerance{Selecting: population.Names(), Codes: model.Network.CodesBeyondCutoff(), Predicts: true}
 	}
 	p, err := readNewPatients(ctx, data, m, model.Dictionary, neededVariables(model), clip)
 	if err != nil {

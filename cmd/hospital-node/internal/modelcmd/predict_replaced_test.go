@@ -78,4 +78,11 @@ func TestAPrivateModelMarksEveryValueThatItCutsOff(t *testing.T) {
 	if r, _, _ = scoreRows(t, strings.Replace(model, `, "cutoff": 4`, "", 1), rows, false); slices.Contains(r.Replaced, true) {
 		t.Errorf("a model without a cutoff marks %v", r.Replaced)
 	}
+
+	// A code far beyond the cutoff is a gap, and no extreme age.
+	_, scored, notes := scoreRows(t, model, "age,shock\n999,no\n150,no\n99,no\n", false)
+	if !strings.HasSuffix(scored, "\n999,no,0,yes,age,age\n150,no,4,yes,age,\n99,no,2.9,no,,\n") ||
+		!strings.Contains(notes, "a code for a missing value") {
+		t.Errorf("want 999 alone to count as missing:\n%s%s", scored, notes)
+	}
 }

@@ -60,9 +60,9 @@ func reportReadiness(a *cli.App, p catalogue.Provenance) {
 }
 
 // howToApproveShown is howToApprove, with the flag for a folder if the study needs one.
-func howToApproveShown(shown *service.Shown) string {
+func howToApproveShown(a *cli.App, shown *service.Shown) string {
 	if shown.Provenance.ReadsAt == "" || shown.Mine != "" || shown.State.Closed() {
-		return howToApprove(&shown.Listed)
+		return howToApprove(a, &shown.Listed)
 	}
-	return "If you agree: hospital-node study approve " + shown.Name + " --folder DIR" + service.Flags(shown.Consents) + "\n"
+	return "If you agree: hospital-node study approve " + shown.Name + " --folder DIR" + service.Flags(shown.Consents) + a.TypedHome() + "\n"
 }

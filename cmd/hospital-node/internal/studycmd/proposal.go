@@ -61,7 +61,7 @@ func ReportProposal(a *cli.App, shown *service.Shown) *Report {
 		r.Text = ""
 		a.Printf("%s: %s\n", r.Name, r.Now)
 	} else {
-		a.Printf("%s%s", cmp.Or(approvalText(a, shown), r.Name+": "+r.Now+"\n"), howToApproveShown(shown))
+		a.Printf("%s%s", cmp.Or(approvalText(a, shown), r.Name+": "+r.Now+"\n"), howToApproveShown(a, shown))
 	}
 	if !shown.Known {
 		if slices.Contains(shown.Repeats, catalogue.SpendsAgain) {

@@ -141,11 +141,11 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 }
 
 // howToApprove returns the command that approves a study together with the consents it needs, or "" if it needs none or is decided.
-func howToApprove(l *service.Listed) string {
+func howToApprove(a *cli.App, l *service.Listed) string {
 	if l.Mine != "" || l.State.Closed() || len(l.Consents) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("If you agree to all of it: hospital-node study approve %s%s\n", l.Name, service.Flags(l.Consents))
+	return fmt.Sprintf("If you agree to all of it: hospital-node study approve %s%s%s\n", l.Name, service.Flags(l.Consents), a.TypedHome())
 }
 
 func newStudyList(a *cli.App) *cobra.Command {
@@ -236,7 +236,7 @@ func showStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report,
 	if err != nil {
 		return nil, err
 	}
-	a.Printf("%s%s", approvalText(a, shown), howToApproveShown(shown))
+	a.Printf("%s%s", approvalText(a, shown), howToApproveShown(a, shown))
 	if f.files != "" {
 		err = writeStudyFiles(ctx, f, shown.Hash)
 	}
