@@ -23,6 +23,7 @@ type newPatients struct {
 	inputs    []table.Variable // of the model, with the variables from which they are computed
 	direct    []string         // the inputs that the model itself takes
 	fillsGaps bool             // the model fills in missing inputs
+	isFitted  bool             // the model is no program, which decides by itself what a row without inputs means
 
 	unaffected  map[int]bool      // by row: see findUnaffected
 	replaced    map[string][]bool // by input and row, for those with a mark; nil unless the model is tolerant
@@ -68,6 +69,7 @@ func readPatientsFor(ctx context.Context, model *fitted.Model, data []byte, m ta
 	}
 
 	p.direct = model.Variables()
+	p.isFitted = true
 	p.fillsGaps = model.Network != nil && model.Network.Missing != ""
 	if isTolerant || model.Network != nil && model.Network.Cutoff > 0 {
 		p.markReplaced(model)
@@ -104,7 +106,8 @@ func (p *newPatients) withhold(columns []table.NewColumn, outside []bool) {
 }
 
 func (p *newPatients) lacksAllInputs(row int) bool {
-	return len(p.direct) > 0 && !slices.ContainsFunc(p.direct, func(name string) bool { return !math.IsNaN(p.Columns[name][row]) })
+	isKnown := func(name string) bool { return !math.IsNaN(p.Columns[name][row]) }
+	return p.isFitted && len(p.direct) > 0 && !slices.ContainsFunc(p.direct, isKnown)
 }
 
 // inputsWhere returns a function that names a row's inputs which pass a test. testOf returns nil for an input that passes in no row.
