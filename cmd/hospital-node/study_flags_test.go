@@ -52,11 +52,12 @@ func effectOf(t *testing.T, d *design) string {
 }
 
 func TestEveryCommandTakesOrExcusesEveryFlag(t *testing.T) {
+	home := t.TempDir()
 	for command, c := range map[studyCommand]struct{ line, own string }{
 		demoCommand:    {"demo", ""},
 		sweepCommand:   {"sim --away=0", "adaptive colluders crypto modulus random-faults sliced tolerate-liars values"},
 		upCommand:      {"testnet up", "dir interpreter"},
-		proposeCommand: {"study propose --home=" + t.TempDir(), "again as differs-from draft folder home reveals"},
+		proposeCommand: {"study propose --home=" + home, "again as differs-from draft folder home reveals"},
 	} {
 		cmd, _, err := newRoot(&cli.App{}).Find(strings.Fields(c.line))
 		require.NoError(t, err)
@@ -76,7 +77,8 @@ func TestEveryCommandTakesOrExcusesEveryFlag(t *testing.T) {
 			if reason == "" {
 				continue
 			}
-			if said := typeCommand(t, exitInput, words.SplitCommand(c.line+" "+sampleFlag(row))...); !strings.Contains(said, reason) {
+			said := typeCommand(t, exitInput, words.SplitCommand(c.line+" "+sampleFlag(row))...)
+			if !strings.Contains(strings.ReplaceAll(said, " --home "+home, ""), reason) { // advice repeats that flag
 				t.Errorf("%s --%s is refused without its reason: %s", c.line, row.name, said)
 			}
 		}
