@@ -217,7 +217,7 @@ func TestATableAsItComesServesNewPatients(t *testing.T) {
 	// A person has to decide about a rare text in an outcome that must be complete, and the advice names a study that exists.
 	refused := w.start(sendDraft(propose + " --outcome sex --complete"))
 	refused.wait()
-	check := w.start(regexp.MustCompile(`data check --show --study \S+`).FindString(refused.output()) + " --home testnet/bern")
+	check := w.start(regexp.MustCompile("data check --show --study [^ `]+").FindString(refused.output()) + " --home testnet/bern")
 	check.wait()
 	w.expect(check.output(), `"U" line 9`)
 

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,7 +14,7 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/account"
-	"consilium/internal/base/words"
+	"consilium/node/job"
 	"consilium/node/service"
 )
 
@@ -133,24 +132,8 @@ func proposeStudy(ctx context.Context, a *cli.App, f *studycmd.Flags, file strin
 		Folder: f.Folder(),
 	})
 	if err != nil {
-		return nil, unproposedError{err, file}
+		return nil, job.NameInAdvice(err, file)
 	}
 	f.WarnOfReach(a, shown.Provenance)
 	return studycmd.ReportProposal(a, shown), nil
 }
-
-// unproposedError is a node's refusal of a study's file. The node knows only the study's name, by which no command could find it.
-type unproposedError struct {
-	cause error
-	file  string
-}
-
-var describeAdvice = regexp.MustCompile(`data describe --study \S+`)
-
-func (e unproposedError) Error() string {
-	study := " --study " + words.Shell(e.file)
-	text := describeAdvice.ReplaceAllLiteralString(e.cause.Error(), "data describe"+study)
-	return strings.ReplaceAll(text, "data check --show", "data check --show"+study)
-}
-
-func (e unproposedError) Unwrap() error { return e.cause }

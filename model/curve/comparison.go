@@ -118,8 +118,15 @@ func (r Report) Benefit() []string {
 		return r.describeComparison(c, "test patients")
 	}
 
-	return append(r.describeComparison(c, "patients"), fmt.Sprintf("The joint model expects %.1f events at %s, where %d were observed.",
+	sentences := append(r.describeComparison(c, "patients"), fmt.Sprintf("The joint model expects %.1f events at %s, where %d were observed.",
 		c.Expected, words.Name(r.Own[0].Hospital), c.Observed))
+
+	fewer := min(c.Observed, At(r.Own[0].Points, r.Chosen).Tested-c.Observed)
+	tolerance := EventTolerance(float64(max(fewer, minOfEachLabel)))
+	if fault := Miscalibration(c.Expected, float64(c.Observed), tolerance); fault != "" {
+		sentences = append(sentences, "Its risks are "+fault+" here, which is usual where hospitals differ, so recalibrate it before use.")
+	}
+	return sentences
 }
 
 func (r Report) describeComparison(c *Comparison, patients string) []string {

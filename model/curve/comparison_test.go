@@ -104,3 +104,26 @@ func TestTheOtherModelOfAnAnswerNeedsVerbose(t *testing.T) {
 		t.Errorf("want the other model's table in:\n%s", details)
 	}
 }
+
+func TestRisksThatMissAHospitalsEventsNeedRecalibration(t *testing.T) {
+	for _, c := range []struct {
+		patients, observed int
+		expected           float64
+		want               string
+	}{
+		{602, 180, 117.7, "too low"}, {602, 180, 240, "too high"}, {602, 0, 30, "too high"}, {1500, 305, 303.5, ""},
+		{120, 24, 18, ""},        // within chance
+		{50000, 10000, 9500, ""}, // beyond chance, but small
+	} {
+		r := comparedReport(scoredBy(120, strong), scoredBy(120, fair))
+		r.Estimated, r.Metrics = r.Metrics, nil
+		r.Own[0].Points[0].Tested = c.patients
+		r.Own[0].Comparison.Observed = c.observed
+		r.Own[0].Comparison.Expected = c.expected
+
+		got := strings.Join(r.Benefit(), " ")
+		if !strings.Contains(got, c.want) || strings.Contains(got, "recalibrate") != (c.want != "") {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}

@@ -7,7 +7,7 @@ import (
 	"consilium/internal/base/words"
 )
 
-// Attendance says which hospitals were missing from which rounds of a study. Rounds are numbered from 0, as in the record.
+// Attendance says which hospitals were missing from which rounds of a study. Rounds are numbered from 0, as in the record's file.
 type Attendance struct {
 	Rounds  uint64    `json:"rounds"` // of the whole study
 	Missing []Absence `json:"missing"`
@@ -43,9 +43,10 @@ func (a *Attendance) Sentences() (sentences []string) {
 	return sentences
 }
 
-// describe returns the sentence about one hospital's absences.
+// describe returns the sentences about one hospital's absences. Like the record's text, it counts steps from 1, and leaves the word
+// round to a training.
 func (a *Attendance) describe(hospital string) string {
-	var runs []string
+	var runs, trained []string
 	var missed uint64
 	atEnd := false
 	for _, run := range a.Missing {
@@ -56,18 +57,29 @@ func (a *Attendance) describe(hospital string) string {
 		atEnd = run.To+1 >= a.Rounds
 		switch {
 		case run.From == run.To:
-			runs = append(runs, fmt.Sprintf("in round %d", run.From))
+			runs = append(runs, fmt.Sprintf("in step %d", run.From+1))
 		case atEnd:
-			runs = append(runs, fmt.Sprintf("from round %d on", run.From))
+			runs = append(runs, fmt.Sprintf("from step %d on", run.From+1))
 		default:
-			runs = append(runs, fmt.Sprintf("in rounds %d to %d", run.From, run.To))
+			runs = append(runs, fmt.Sprintf("in steps %d to %d", run.From+1, run.To+1))
+		}
+
+		switch {
+		case run.FirstTrained < run.LastTrained:
+			trained = append(trained, fmt.Sprintf("rounds %d to %d", run.FirstTrained, run.LastTrained))
+		case run.FirstTrained > 0:
+			trained = append(trained, fmt.Sprintf("round %d", run.FirstTrained))
 		}
 	}
 	if len(runs) > maxRunsListed {
 		runs = []string{runs[0], fmt.Sprintf("%d more times", len(runs)-1)}
+		trained = nil
 	}
 
-	text := fmt.Sprintf("%s was missing %s (%d of %d rounds).", words.Name(hospital), words.And(runs), missed, a.Rounds)
+	text := fmt.Sprintf("%s was missing %s (%d of %d steps).", words.Name(hospital), words.And(runs), missed, a.Rounds)
+	if trained != nil {
+		text += " That includes " + words.And(trained) + " of the training."
+	}
 	if atEnd {
 		text += " Its patients are not in the last totals, such as those that test the model."
 	}

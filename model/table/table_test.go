@@ -173,6 +173,9 @@ func TestRareTextsStay(t *testing.T) {
 	if text := report.Text(true); !strings.Contains(text, `"Meier" line 2`) || !strings.Contains(text, `"Huber" lines 3, 4`) {
 		t.Error(text)
 	}
+	if text := report.Text(true); !strings.Contains(text, `recode.x = { Huber = "…", Meier = "…" }`) || strings.Contains(text, "--show") {
+		t.Error(text)
+	}
 }
 
 // TestValuesAndPopulations checks that names that are not variables are columns of the table.

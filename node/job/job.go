@@ -151,7 +151,7 @@ func (p Place) Refuse(study string, why error) error {
 			"table.toml counts once `hospital-node data add FILE` has imported it. If the values are "+
 			"right, the proposer has to widen the dictionary, or leave the variable out", why, study)
 	}
-	return fmt.Errorf("%s cannot take part in %s yet: %w", words.Name(p.Roster.Name(p.Self)), study, why)
+	return fmt.Errorf("%s cannot take part in %s yet: %w", words.Name(p.Roster.Name(p.Self)), study, NameInAdvice(why, study))
 }
 
 // With returns a job on rows in memory, as in a testnet. No disclosure rule applies. Its questions may differ from the study's.

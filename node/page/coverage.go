@@ -87,7 +87,7 @@ func (x extent) fewestPresent() int {
 // describeSent returns sentences, each after a space, on what a hospital has sent, and on the totals of the whole study.
 func describeSent(part record.RegisterEntry, x extent, own string) (text string) {
 	if values := part.Steps.Values(); values > 0 {
-		text = fmt.Sprintf(" %s sent %s in %s.", own, words.Count(values, "protected number"), words.Count(len(part.Steps), "round"))
+		text = fmt.Sprintf(" %s sent %s in %s.", own, words.Count(values, "protected number"), words.Count(len(part.Steps), "step"))
 	}
 	if part.Smallest == 0 {
 		return text

@@ -31,9 +31,9 @@ func TestAHospitalThatMissedRoundsGivesNoFalseAssurance(t *testing.T) {
 		want   []string
 	}{
 		"it returned": {recordOfChur(four, 0, 1, 1, 9), extent{3, four, true, absent(chur)},
-			[]string{"3 or more hospitals. Chur was missing in rounds 2 to 8 (7 of 10 rounds)."}},
+			[]string{"3 or more hospitals. Chur was missing in steps 3 to 9 (7 of 10 steps)."}},
 		"it stayed away": {recordOfChur(four, 0, 1), extent{3, four, true, absent(report.Absence{Hospital: "chur", From: 2, To: 9})},
-			[]string{"3 or more", "from round 2 on"}},
+			[]string{"3 or more", "from step 3 on"}},
 		"another left meanwhile": {recordOfChur(five, 0, 1, 9),
 			extent{3, five, true, absent(chur, report.Absence{Hospital: "bern", From: 4, To: 5})}, []string{"3 or more", "Bern was missing"}},
 		"others may have abstained": {recordOfChur(five, 0, 1, 9), extent{3, five, true, absent(chur)}, []string{"4 or more", "as few as 3"}},
@@ -58,7 +58,12 @@ func TestAStoppedStudyListsItsRoundsOnceEach(t *testing.T) {
 	sent := describeSent(record.Register(events, "chur", ""), extent{floor: 3}, "Chur")
 
 	got := fmt.Sprint(recordedStudy{&catalogue.History{Events: events}}.milestones(sent), entries(events))
-	same(t, strings.Contains(got, "did not finish. Chur sent 20 protected numbers in 2 rounds."), true)
+	same(t, strings.Contains(got, "did not finish. Chur sent 20 protected numbers in 2 steps."), true)
 	same(t, strings.Contains(got, "without results"), false)
 	same(t, strings.Count(got, "counts once"), 1)
+}
+
+func TestTheRegisterExplainsAStepWithoutATotal(t *testing.T) {
+	got := describeRecipients(record.RegisterEntry{Smallest: 4, HasOpenStep: true}, extent{floor: 4}, "Chur").Lines
+	same(t, strings.Contains(strings.Join(got, " "), "Chur sent its encrypted or shared numbers, but saw no total. Its program stopped"), true)
 }

@@ -239,7 +239,7 @@ func TestResultsSayWhoWasMissing(t *testing.T) {
 			await.Until(t, "the results are there", func() bool { return f.wait(i, "net", proposal.Finished).Results != "" })
 			r, err := f.services[i].Results(t.Context(), "net", false)
 			require.NoError(t, err)
-			if said := r.Attendance.Sentences(); len(said) != 1 || !strings.HasPrefix(said[0], "H4 was missing from round 8 on") {
+			if said := r.Attendance.Sentences(); len(said) != 1 || !strings.HasPrefix(said[0], "H4 was missing from step 9 on") {
 				t.Errorf("hospital %d: %q", i+1, said)
 			}
 		}

@@ -142,7 +142,8 @@ func (s *Study) remedyForCoalitions(m Members) string {
 			if s.Samples() {
 				needed = harmful + 1
 			}
-			return fmt.Sprintf("%s can raise that to %s hospitals (%s).", m.Proposer, words.Number(needed), strings.Join(keys, ", "))
+			return fmt.Sprintf("%s can raise that from %s to %s (%s).", m.Proposer, words.Number(harmful), words.Number(needed),
+				strings.Join(keys, ", "))
 		}
 	}
 

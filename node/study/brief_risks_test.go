@@ -83,7 +83,7 @@ func TestEveryStudyHasAtMostThreeRisksWhoseRemediesWork(t *testing.T) {
 }
 
 var (
-	raising = regexp.MustCompile(`H1 can raise that to (\w+) hospitals \((.*?)\)\.`)
+	raising = regexp.MustCompile(`H1 can raise that from \w+ to (\w+) \((.*?)\)\.`)
 	waiting = regexp.MustCompile(`wait for all \((.*?)\)\.`)
 	remedy  = regexp.MustCompile(`H1 can |[Nn]o setting|Approve only|can withhold|Only differential|data team|must not side`)
 )
@@ -136,12 +136,12 @@ func TestARiskHasTheRemedyThatSuitsItsStudy(t *testing.T) {
 	const byNoise, notAsItStands = "Chur can prevent that by differential privacy", "cannot have it as it stands"
 	for text, want := range map[string][]string{
 		"scheme = 'paillier'\n" + approvable["generated"]: {byNoise, "(smallest_set = 4)", "Under Paillier, no setting"},
-		"scheme = 'masked'\n" + approvable["generated"]:   {byNoise, "(smallest_set = 4)", "to three hospitals (smallest_set = 4)"},
+		"scheme = 'masked'\n" + approvable["generated"]:   {byNoise, "(smallest_set = 4)", "from two to three (smallest_set = 4)"},
 		"smallest_set = 4\n" + approvable["generated"]:    {byNoise, "do not have.\nNo setting"},
 		"helpers = ['h1']\n" + approvable["generated"]:    {notAsItStands, "No setting"},
-		approvable["program"]:                             {byNoise, "misses a round", "three hospitals"},
-		approvable["no table"]:                            {notAsItStands, "misses a round", "three hospitals"},
-		approvable["adaptive"]:                            {"weaken the noise.\nChur can raise that to three hospitals (smallest_set = 4, colluders = 2)"},
+		approvable["program"]:                             {byNoise, "misses a round", "from two to three"},
+		approvable["no table"]:                            {notAsItStands, "misses a round", "from two to three"},
+		approvable["adaptive"]:                            {"weaken the noise.\nChur can raise that from two to three (smallest_set = 4, colluders = 2)"},
 		approvable["noisy"]:                               {"No setting"},
 		approvable["question"]:                            {"several studies", "No setting"},
 	} {

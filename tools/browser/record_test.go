@@ -49,7 +49,7 @@ func TestAKilledHospitalsRecord(t *testing.T) {
 	look(t, anna, "hospitals", "")
 
 	do(t, anna, "reads the record", chromedp.Navigate(east+"/record"), click(".lines summary"),
-		says("totals over 3 or more hospitals. East was missing from round"))
+		says("totals over 3 or more hospitals. East was missing from step"))
 	look(t, anna, "killed-record", "")
 	do(t, anna, "reads the register", click(".acts a"), says("totals over the patients of 3 or more hospitals."), says("East was missing"))
 	f.must("record", "verify", "--home", f.home("east"))

@@ -66,7 +66,9 @@ func runDataCheck(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Report
 			err = fmt.Errorf("%s: %s before this table can be used", r.Source,
 				words.Count(undecided, "thing is to be decided", "things are to be decided"))
 		}
-		if undecided > 0 {
+		if r.HidesAdvice() && !f.show {
+			err = cli.WithHint(err, f.adviseShow())
+		} else if undecided > 0 {
 			err = cli.WithHint(err, "add the suggested lines to table.toml, then: "+f.repeatCommand())
 		}
 	}
@@ -152,7 +154,7 @@ func checkForStudy(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Repor
 	if err == nil && j.Fit == nil {
 		return nil, missing
 	}
-	return j.Fit, place.Refuse(s.Name, err)
+	return j.Fit, job.NameInAdvice(place.Refuse(s.Name, err), f.study)
 }
 
 // noTableError says that no table is named.
@@ -241,7 +243,8 @@ func findDictionary(path, folder string) (*table.Dictionary, error) {
 	if path = dictionaryFile(path, folder); path != "" {
 		return table.ReadDictionary(path)
 	}
-	return nil, errors.New("name the study's dictionary: --dictionary FILE; without one, `hospital-node data describe FILE` drafts it")
+	return nil, errors.New("name a study with --study NAME, or its dictionary with --dictionary FILE; " +
+		"without either, `hospital-node data describe FILE` drafts it")
 }
 
 // dictionaryFile returns the dictionary that is named, or the one in the folder of table.toml, or the one here. It returns "" if there

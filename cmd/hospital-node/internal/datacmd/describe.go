@@ -97,6 +97,9 @@ func runDataDescribe(ctx context.Context, a *cli.App, f *dataDescribeFlags) (*da
 			a.Printf("A decision is needed in %s: write it into %s.\n", words.Count(n, "place", "places"),
 				words.Or(r.Files))
 		}
+		if r.Report.HidesAdvice() {
+			a.Printf("First %s\n", check.adviseShow())
+		}
 		a.Printf("Then: %s\n", check.repeatCommand())
 	}
 	return r, err

@@ -183,3 +183,8 @@ func (f *CheckFlags) repeatCommand() string {
 	}
 	return text
 }
+
+// adviseShow names the check that suggests lines for texts that few patients share.
+func (f *CheckFlags) adviseShow() string {
+	return "see the rare texts, and the lines to add for them: " + f.repeatCommand() + " --show"
+}

@@ -28,7 +28,7 @@ func describeNoise(state engine.State) string {
 	if g := GuaranteeOf(state); g != nil {
 		stated = " (" + g.String() + ")"
 	}
-	return "Noise protects each patient" + stated + ": the model and all figures contain it."
+	return "Noise protects each patient" + stated + ": the model and all joint figures contain it."
 }
 
 // addPrivateResults adds the noisy figures of the test patients to an answer, and says what noise and clipping have done.
