@@ -75,13 +75,14 @@ func (c *Cohort) usedVariables(asked Asked) (used, dot []string) {
 		return used, nil
 	}
 
-	others := slices.Concat(subtracted, asked.Without, []string{asked.Split})
 	dot = outcome.Except(c.Variables(), used)
-	for _, other := range others {
-		dot = slices.DeleteFunc(dot, func(name string) bool {
-			v := c.Dictionary.Find(name)
-			return name == variableOf(strings.Trim(other, "` ")) || table.PlainName(v.Label+" "+v.Unit, "_") == table.PlainName(other, "_")
-		})
+	for _, other := range slices.Concat(subtracted, asked.Without, []string{asked.Split}) {
+		called, plain := variableOf(strings.Trim(other, "` ")), table.PlainName(other, "_")
+		isOther := map[string]bool{called: true}
+		for _, v := range c.Dictionary.Variables {
+			isOther[v.Name] = isOther[v.Name] || table.PlainName(v.Label+" "+v.Unit, "_") == plain
+		}
+		dot = slices.DeleteFunc(dot, func(name string) bool { return isOther[name] })
 	}
 	return used, dot
 }

@@ -28,7 +28,7 @@ func TestNetworksOnShares(t *testing.T) {
 		{"nnet(bmi ~ age + hba1c, rounds = 5, rate = 0.5)", 0.01},
 		{"nnet(readmitted ~ age, hidden = 1, rounds = 20, rate = 1)", 0.05},
 	} {
-		all := ask(t, closed, c.text, "lm(bmi ~ age)")
+		all := ask(t, closed, c.text, "lm(days ~ visits)") // which shares no variable, so that their patients may differ
 		results, report := helped(all, hospitals, table.Empty(d))
 		require.NoError(t, report.Err())
 		answers := all.Answer(results[1].Known)
