@@ -18,7 +18,9 @@ const recorded = " is recorded"
 func RecordedCondition(variable string) string { return variable + recorded }
 
 // CutRecorded is the inverse of [RecordedCondition].
-func CutRecorded(condition string) (variable string, found bool) { return strings.CutSuffix(condition, recorded) }
+func CutRecorded(condition string) (variable string, found bool) {
+	return strings.CutSuffix(condition, recorded)
+}
 
 // IsRecorded reports whether a condition is one of [RecordedCondition].
 func IsRecorded(condition string) bool { return strings.HasSuffix(condition, recorded) }
