@@ -22,7 +22,17 @@ func TestAsR(t *testing.T) {
 				for _, text := range c.Ask {
 					all = append(all, question(t, text, Context{Dictionary: dictionary, Exact: exact}))
 				}
-				c.Check(t, ask(t, all, tables), !exact)
+				if exact || c.Name != "ward-mixed" {
+					c.Check(t, ask(t, all, tables), !exact)
+					continue
+				}
+
+				// Its models differ by a few patients, so no single study answers both.
+				var answers []Answer
+				for _, q := range all {
+					answers = append(answers, ask(t, Together{q}, tables)...)
+				}
+				c.Check(t, answers, true)
 			}
 		})
 	}

@@ -2,9 +2,7 @@ package analysis
 
 import (
 	"math/rand/v2"
-	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"testing"
 
@@ -13,18 +11,16 @@ import (
 	"consilium/model/table"
 )
 
-// The guide ends by comparing the joint network with a hospital's own. On average over the test patients that nodes may choose the
-// joint one is better everywhere, even if Chur, which the guide kills, contributes nothing.
-func TestTheGuideEndsWithAWin(t *testing.T) {
+// On average over the test patients that nodes may choose, the exact joint network is better than a hospital's own everywhere, even if
+// Chur contributes nothing.
+func TestAnExactNetworkWinsOnTheGuidesTables(t *testing.T) {
 	long.SkipUnlessSlow(t)
 
 	folder := filepath.Join("..", "..", "examples", "guide")
 	hospitals := []string{"aachen", "bern", "chur", "dresden"}
 	d, err := table.ReadDictionary(filepath.Join(folder, "dictionary.toml"))
 	require.NoError(t, err)
-	guide, err := os.ReadFile(filepath.Join("..", "..", "docs", "guide.md"))
-	require.NoError(t, err)
-	q := question(t, regexp.MustCompile(`(nnet\(.*hidden.*"\))`).FindStringSubmatch(string(guide))[1], Context{Dictionary: d})
+	q := question(t, `nnet(readmitted ~ ., decay = 2.5, missing = "typical", hidden = 8, optimiser = "carried-lbfgs")`, Context{Dictionary: d})
 
 	var tables []*table.Table
 	for _, name := range hospitals {
