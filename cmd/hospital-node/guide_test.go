@@ -93,7 +93,7 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	r.expect(r.printed["study watch"], `The results are in bern/results/readmission`)
 	r.expect(r.printed["predict"], `500 of 500 patients have a prediction: probability p of readmitted = yes`)
 	r.expect(r.printed["keys make"], `epoch 2 with a Paillier key of 512 bits that nobody holds`)
-	r.expect(r.printed["study results"], `(?s)A neural network predicts readmitted = yes: accuracy .* AUC .*Noise protects each patient`)
+	r.expect(r.printed["study results"], `(?s)A neural network predicts readmitted = yes with an AUC .*Chur's patients alone.*Noise protects each patient`)
 	r.expect(r.path("scored.csv"), `prediction,replaced,replaced_inputs,filled\n.*,0\.\d+,no,,`)
 	for _, home := range []string{"aachen", "chur", "dresden"} {
 		results := filepath.Join("results", "readmission", "results.json")
