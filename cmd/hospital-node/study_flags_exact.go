@@ -8,13 +8,14 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/model/outcome"
+	"consilium/node/budget"
 	"consilium/node/study"
 )
 
 // This file decides whether a training is private or exact. Only --outcome has a default, and nothing falls back on another method.
 
 // defaultEpsilon is the --privacy of --outcome.
-const defaultEpsilon = "3"
+var defaultEpsilon = fmt.Sprint(budget.TrainingEpsilon)
 
 // orExact ends the refusal of a private --outcome.
 const orExact = "--exact trains without noise, but any member may then reconstruct a patient"

@@ -20,7 +20,7 @@ import (
 )
 
 // whole is the ρ of a default training.
-var whole = privacy.Rho(trainingEpsilon, Delta)
+var whole = privacy.Rho(TrainingEpsilon, Delta)
 
 // testHome is a home whose budget covers one default training, and not two.
 type testHome struct {
@@ -144,7 +144,7 @@ func TestAnotherRunOrTablePaysForItsStepsAgain(t *testing.T) {
 
 func TestAStepAfterTheEndIsCheckedAgainstTheBudget(t *testing.T) {
 	h := newHome(t)
-	h.allow(trainingEpsilon)
+	h.allow(TrainingEpsilon)
 	require.NoError(t, h.reserve("first"))
 	require.NoError(t, Abandon(h.dir, "first", "Ada"))
 	require.NoError(t, h.reserve("second"))
@@ -220,6 +220,6 @@ func TestTheBalanceCountsDefaultTrainings(t *testing.T) {
 	for number := range 10 {
 		require.NoError(t, h.step("first", 1+number))
 	}
-	h.allow(trainingEpsilon)
+	h.allow(TrainingEpsilon)
 	check(0, "Studies have spent epsilon = 3.00 of 3.00. 0 trainings at epsilon = 3 remain.")
 }
