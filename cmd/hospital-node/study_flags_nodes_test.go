@@ -146,7 +146,7 @@ func TestAProgramIsPackedAndProposed(t *testing.T) {
 	require.NoError(t, err)
 	w.expect(w.run(exitOK, "demo "+threeTables+" --study "+draft[0]), "Scheme paillier", "2 rounds")
 
-	w.expect(w.run(exitInput, propose+" --setting own=true"), "nothing is proposed yet", "came out differently on other rows")
+	w.expect(w.run(exitFailed, propose+" --setting own=true"), "the untrained model depends on the patients in the table")
 	if printed := w.run(exitInput, propose+" --file bern.csv"); strings.Contains(printed, "study.toml") {
 		t.Errorf("a pack with the table has become a draft:\n%s", printed)
 	}

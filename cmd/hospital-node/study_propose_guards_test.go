@@ -37,8 +37,8 @@ func TestAProposalOfAFolderKeepsWhatThePersonHasTyped(t *testing.T) {
 
 	// Without --draft, the advised command would send what its author may only draft.
 	const line = program + "--folder ward --reads data "
-	printed := f.run(exitInput, line+"--file data/vectors.txt --again --draft")
-	f.expect(printed, "declares data/vectors.txt public", "--folder "+f.path("ward")+" --exact --again --draft")
+	printed := f.run(exitInput, line+"--public data/vectors.txt --again --draft")
+	f.expect(printed, "declares that data/vectors.txt has no patients", "--folder "+f.path("ward")+" --exact --again --draft")
 
 	// Studies with and without a dictionary do not get in each other's way.
 	f.write("ward/large.raw", "")

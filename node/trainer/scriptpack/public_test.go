@@ -15,24 +15,34 @@ import (
 func TestOnlyADataFileOfTheFolderCanBeDeclaredPublic(t *testing.T) {
 	for _, c := range []struct {
 		reads, folder, declared string
-		public, packed          string
+		public                  string // "" for a refusal
 	}{
-		{"data", "data", "data/vectors.txt", "data/vectors.txt", "train.py"},
-		{"data", "sample", "data/vectors.txt", "sample/vectors.txt", "train.py"},
-		{".", "sample", "sample/vectors.txt", "sample/vectors.txt", "train.py"},
-		{"data", "data", "data", "", "train.py"},
-		{"data", "data", "notes.txt", "", "notes.txt train.py"},
-		{".", ".", "helper.py", "", "helper.py train.py"},
+		{"data", "data", "data/vectors.txt", "data/vectors.txt"},
+		{"data", "sample", "data/vectors.txt", "sample/vectors.txt"},
+		{".", "sample", "sample/vectors.txt", "sample/vectors.txt"},
+		{"data", "data", "data", ""},
+		{"data", "data", "data/vector.txt", ""},
+		{"data", "data", "notes.txt", ""},
+		{"data/labs.csv", "data/labs.csv", "data/labs.csv", ""},
 	} {
-		r := project(t, withLoop, "data/labs.csv", patients, "data/vectors.txt", "1", "sample/vectors.txt", "2", "notes.txt", "", "helper.py", "")
+		r := project(t, withLoop, "data/labs.csv", patients, "data/vectors.txt", "1", "sample/vectors.txt", "2", "notes.txt", "")
 		t.Chdir(r.Dir)
-		r = Request{Dir: ".", Command: r.Command, Reads: c.reads, Tables: []string{c.folder}, Files: []string{c.declared}}
-		r.Declared = r.Files
+		r = Request{Dir: ".", Command: r.Command, Reads: c.reads, Tables: []string{c.folder}, Public: []string{c.declared}}
+		if c.public == "" {
+			if _, err := r.Pack(t.Context()); !strings.HasPrefix(fmt.Sprint(err), "--public") {
+				t.Errorf("%+v: got %v, want a refusal", c, err)
+			}
+			continue
+		}
 
-		p := expectFiles(t, r, c.packed)
 		want, _ := os.Stat(c.public)
-		if got := p.Public[c.declared]; (got != nil || want != nil) && !os.SameFile(got, want) {
+		if p := expectFiles(t, r, "train.py"); !os.SameFile(p.Public[c.declared], want) {
 			t.Errorf("%+v: %v is public", c, slices.Collect(maps.Keys(p.Public)))
+		}
+
+		r.Files, r.Public = r.Public, nil
+		if p := expectFiles(t, r, "train.py"); len(p.Public) > 0 {
+			t.Errorf("%+v: --file has declared it public", c)
 		}
 	}
 }

@@ -26,7 +26,7 @@ type Request struct {
 	Dir      string // in which the command starts
 	Command  []string
 	Files    []string // to pack, relative to Dir
-	Declared []string // those of Files that the author has named with --file, which may declare a file of the folder public
+	Public   []string // files of the folder of data that the author declares to have no patients
 	Reads    string   // the value of --reads
 	Settings []string // as NAME=VALUE
 
@@ -141,6 +141,10 @@ func (r Request) Pack(ctx context.Context) (p *Pack, err error) {
 		r.Files = distinct(append(slices.Clone(r.Files), flowerProject))
 	}
 
+	if len(r.Public) > 0 && !r.ReadsFolders() {
+		return nil, errors.New("--public declares a file in a folder of data, and this program reads none: pack its files with --file")
+	}
+
 	p.Warnings = r.NoteMissingColumns(ctx)
 	if !r.IsScript() {
 		if r.IsTestnet && !slices.ContainsFunc(r.Tables, reads.IsDir) {
@@ -155,8 +159,10 @@ func (r Request) Pack(ctx context.Context) (p *Pack, err error) {
 	}
 	p.Reads.Folders = s.expectedFolders(p.Reads.Path)
 
-	p.Public = r.findPublic(p.Reads)
-	files := slices.DeleteFunc(slices.Concat(r.Files, s.configs), func(name string) bool { return p.Public[name] != nil })
+	if p.Public, err = r.findPublic(p.Reads); err != nil {
+		return nil, err
+	}
+	files := slices.Concat(r.Files, s.configs)
 	for _, word := range p.Run {
 		if filepath.IsAbs(word) && filepath.Ext(word) == ".py" {
 			return nil, fmt.Errorf("%s cannot be packed by its absolute path: start the command in the script's folder", word)
@@ -170,24 +176,21 @@ func (r Request) Pack(ctx context.Context) (p *Pack, err error) {
 	return p, err
 }
 
-// findPublic returns the single files of the folder that Declared names, by their own path or by that at which the program opens them.
-func (r Request) findPublic(spec *reads.Spec) map[string]os.FileInfo {
-	if !spec.IsFolder() {
-		return nil
-	}
-
+// findPublic returns the files that Public names, by their own path or by that at which the program opens them.
+func (r Request) findPublic(spec *reads.Spec) (map[string]os.FileInfo, error) {
 	public := map[string]os.FileInfo{}
-	folder := reads.Locate(r.Tables[0], spec.Path)
-	for _, name := range r.Declared {
-		file := name
+	for _, name := range r.Public {
+		folder, file := reads.Locate(r.Tables[0], spec.Path), name
 		if below, err := filepath.Rel(spec.Path, name); err == nil && filepath.IsLocal(below) && !account.Within(folder, name) {
 			file = filepath.Join(folder, below)
 		}
-		if info, err := os.Stat(file); err == nil && info.Mode().IsRegular() && account.Within(folder, file) && !IsSourceCode(name) {
-			public[name] = info
+		info, err := os.Stat(file)
+		if err != nil || !info.Mode().IsRegular() || !account.Within(folder, file) {
+			return nil, fmt.Errorf("--public %s: name a single file in %s", name, folder)
 		}
+		public[name] = info
 	}
-	return public
+	return public, nil
 }
 
 // IsSourceCode reports whether a file's name is that of a program's source.

@@ -25,7 +25,7 @@ const (
 		"the model before the program reads the table, and take constants such as a mean from the dictionary or the literature"
 	initialFromFolder = "the untrained model depends on the data in the folder, and every hospital of the study would get it. Make " +
 		"the model before the program reads the folder. Only if it starts from a file there that has no patients, such as published word " +
-		"vectors, declare that file public with --file"
+		"vectors, declare that file with --public"
 	initialIfRandom  = ". If the model is merely random, seed its generator just before you draw it"
 	initialFromBatch = "the program has run the model on some data before the training, which has moved its running statistics, and every " +
 		"hospital of the study would get them. Call model.eval() before such a forward pass, and model.train() after it"
@@ -76,8 +76,8 @@ func (c *initialCheck) run(ctx context.Context) error {
 	}
 
 	if len(c.public) > 0 {
-		c.report.doubt(fmt.Sprintf("--file declares %s public. It is not packed, but all members get whatever values the untrained model "+
-			"takes from it, before they approve. Make sure that it has no patients.", words.And(slices.Sorted(maps.Keys(c.public)))))
+		c.report.doubt(fmt.Sprintf("--public declares that %s has no patients. It is not packed, but all members get whatever values the "+
+			"untrained model takes from it, before they approve. Make sure of that file.", words.And(slices.Sorted(maps.Keys(c.public)))))
 	}
 
 	// A generator without a seed hides a dependence. A random split of fewer patients feigns one, because it leaves the generator
@@ -88,14 +88,14 @@ func (c *initialCheck) run(ctx context.Context) error {
 	}
 	c.report.IsRandom = plain.verdict == random
 	pinned := plain
-	if plain.verdict == random || plain.verdict == dependent && isFolder {
+	if plain.verdict == random || plain.verdict == dependent {
 		pinned = c.comparePinned(ctx)
 	}
 
 	switch {
 	case isFolder && (plain.verdict == untried || pinned.verdict == independent):
-		c.searchFolder(plain.verdict != untried)
-	case plain.verdict == independent:
+		return c.searchFolder(plain.verdict != untried)
+	case plain.verdict == independent, plain.verdict == dependent && pinned.verdict == independent:
 	case pinned.verdict == dependent && (plain.verdict == dependent || !c.isTestnet):
 		return c.blame(pinned)
 	case plain.verdict == dependent:
@@ -141,8 +141,7 @@ func (c *initialCheck) comparePinned(ctx context.Context) comparison {
 	return pinned.compare(ctx)
 }
 
-// blame refuses a model that depends on the data. A small one, which has Values, only gets a warning. Frozen values that travel
-// never pass.
+// blame returns the refusal of a model that depends on the data.
 func (c *initialCheck) blame(found comparison) error {
 	shared, frozen := differingTensors(found.whole, found.half)
 	finding := initialFromTable + initialIfRandom
@@ -152,14 +151,7 @@ func (c *initialCheck) blame(found comparison) error {
 	case c.cfg.DataFolder != "":
 		finding = initialFromFolder + initialIfRandom
 	}
-	finding += ". Half of the data gives other values of " + listTensors(slices.Concat(shared, frozen))
-
-	c.report.Doubts = append(c.report.Doubts, initialDiffers)
-	if c.bundle.Values == "" || frozen != nil {
-		return errors.New(finding)
-	}
-	c.app.Progressf("Warning: %s.", finding)
-	return nil
+	return errors.New(finding + ". Half of the data gives other values of " + listTensors(slices.Concat(shared, frozen)))
 }
 
 var runningStatistic = regexp.MustCompile(`\b(running_mean|running_var|num_batches_tracked)$`)
@@ -249,8 +241,8 @@ func (c *initialCheck) inspect(ctx context.Context, cfg trainer.Config) *trainer
 	return &again
 }
 
-// searchFolder looks in the untrained model for the values of those files that no trial has cleared.
-func (c *initialCheck) searchFolder(hasPassed bool) {
+// searchFolder refuses an untrained model that has values of the files that no trial has cleared.
+func (c *initialCheck) searchFolder(hasPassed bool) error {
 	var open []reads.File
 	var openBytes, clearedBytes int64
 	for _, f := range c.files {
@@ -262,13 +254,13 @@ func (c *initialCheck) searchFolder(hasPassed bool) {
 		}
 	}
 
-	switch {
-	case packcheck.CopiesFiles(c.bundle.UntrainedValues(), open):
-		c.report.doubt("The untrained model has a run of values from a file in the folder, and every hospital of the study would get it. " +
-			"Check that the program does not make it from the patients.")
-	case openBytes >= clearedBytes:
+	if packcheck.CopiesFiles(c.bundle.UntrainedValues(), open) {
+		return errors.New(initialFromFolder + ". The model has a run of values from a file there")
+	}
+	if openBytes >= clearedBytes {
 		c.app.Progressf("%s", initialUnchecked)
 	}
+	return nil
 }
 
 // saveInitial writes a large untrained model beside the packed program, unless that goes to a pipe or a device.

@@ -66,7 +66,7 @@ func TestTheTrialsBlameAModelThatStartsFromPatients(t *testing.T) {
 	for name, c := range map[string]struct {
 		lines               string
 		hasTable, isTestnet bool
-		want                string // with a doubt; empty for neither
+		want                string // in the refusal, or with a doubt; empty for neither
 	}{
 		"a constant":                  {},
 		"no seed":                     {lines: `[ -n "$CONSILIUM_PIN_SEEDS" ] || w=$launch`},
@@ -76,33 +76,37 @@ func TestTheTrialsBlameAModelThatStartsFromPatients(t *testing.T) {
 		"a drawn row":                 {lines: drawnPatient, hasTable: true, want: blamed},
 		"a drawn patient, in testnet": {lines: drawnPatient, isTestnet: true, want: initialDiffers},
 		"a failure when pinned":       {lines: `[ -z "$CONSILIUM_PIN_SEEDS" ] || exit 1; w=` + lastPatient, want: blamed},
-		"a file without a sibling":    {lines: "w=$(cat data/scan.raw)", want: "has a run of values from a file"},
+		"a file without a sibling":    {lines: "w=$(cat data/scan.raw)", want: blamed},
 		"a weight for each row":       {lines: "w=" + allPatients, hasTable: true, want: initialDiffers},
 	} {
 		r, printed, err := tryShell(t, CheckFlags{Request: scriptpack.Request{IsTestnet: c.isTestnet}}, c.lines, c.hasTable)
-		require.NoError(t, err)
+		if c.want == blamed {
+			if !strings.Contains(fmt.Sprint(err), blamed) {
+				t.Errorf("%s: got %v, want a refusal", name, err)
+			}
+			continue
+		}
 
-		got := fmt.Sprint(printed, r.Doubts)
-		if !strings.Contains(got, c.want) || strings.Contains(got, blamed) != (c.want == blamed) || (r.Doubts != nil) != (c.want != "") {
+		require.NoError(t, err)
+		if got := fmt.Sprint(printed, r.Doubts); !strings.Contains(got, c.want) || (r.Doubts != nil) != (c.want != "") {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-// A proposal of a folder gets the refusal in its report, since it must first look for the study that its line has given before.
+// A proposal gets the refusal in its report, since it must first look for the study that its line has given before.
 func TestPatientsInFrozenValuesAreAlwaysRefused(t *testing.T) {
 	for _, c := range []struct {
 		values                 string
 		isSentUnread, hasTable bool
-		isInReport             bool
 	}{
 		{values: lastPatient},
 		{values: allPatients},
 		{values: lastPatient, isSentUnread: true, hasTable: true},
-		{values: lastPatient, isSentUnread: true, isInReport: true},
+		{values: lastPatient, isSentUnread: true},
 	} {
 		r, _, refusal := tryShell(t, CheckFlags{IsSentUnread: c.isSentUnread}, "f="+c.values, c.hasTable)
-		if c.isInReport {
+		if c.isSentUnread {
 			require.NoError(t, refusal)
 			refusal = r.Refusal
 		}

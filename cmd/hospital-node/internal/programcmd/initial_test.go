@@ -28,13 +28,13 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 
 	for name, c := range map[string]struct{ file, prepare, model, want string }{
 		"a constant":          {"labs.csv", "", "np.ones(2)", ""},
-		"a mean":              {"labs.csv", "", "x.mean(0)", "Warning: the untrained model depends on the data in the folder"},
+		"a mean":              {"labs.csv", "", "x.mean(0)", "error: the untrained model depends on the data in the folder"},
 		"a large model":       {"labs.csv", "", "np.resize(x, 20_000)", "error: the untrained model depends on the data in the folder"},
 		"a split before it":   {"labs.csv", "np.random.permutation(np.unique(x))", "np.random.normal(size=2)", ""},
 		"no seed":             {"labs.csv", "", "np.random.default_rng().normal(size=2)", ""},
-		"unseeded prototypes": {"labs.csv", "", "np.random.default_rng().choice(x, 9) / 7", "Warning: the untrained model depends"},
+		"unseeded prototypes": {"labs.csv", "", "np.random.default_rng().choice(x, 9) / 7", "error: the untrained model depends"},
 		"many of them":        {"labs.csv", "", "np.random.default_rng().choice(x, 10_000) / 7", "error: the untrained model depends"},
-		"the first example":   {"labs.csv", "", "x[0] / 7", "Warning: the untrained model depends"},
+		"the first example":   {"labs.csv", "", "x[0] / 7", "error: the untrained model depends"},
 		"an unseeded split":   {"labs.csv", "g = np.random.default_rng(); g.permutation(np.unique(x))", "g.normal(size=2)", ""},
 		"unseeded noise":      {"labs.csv", "g = np.random.default_rng(); g.normal(np.unique(x))", "g.normal(size=2)", ""},
 		"noise for each row":  {"labs.csv", "g = np.random.default_rng(); [g.normal() for _ in np.unique(x)]", "g.normal(size=2)", ""},
@@ -79,9 +79,9 @@ func TestProgramCheckKeepsATablesPatientsOutOfThePack(t *testing.T) {
 
 	for model, want := range map[string]string{
 		"np.random.default_rng().normal(size=20_000)": "",
-		"np.random.default_rng().choice(x, 9)":        "Warning: the untrained model depends on the patients in the table",
+		"np.random.default_rng().choice(x, 9)":        "error: the untrained model depends on the patients in the table",
 		"np.random.default_rng().choice(x, 10_000)":   "error: the untrained model depends on the patients in the table",
-		"x[0]": "Warning: the untrained model depends on the patients in the table",
+		"x[0]": "error: the untrained model depends on the patients in the table",
 	} {
 		t.Chdir(t.TempDir())
 		require.NoError(t, os.WriteFile("labs.csv", []byte(labs), 0o600))
@@ -153,17 +153,17 @@ for task in consilium.rounds([("head", np.zeros(2, "f4")), ("%s", np.resize(%s, 
 		labs += fmt.Sprintf("%d.5,%d.25\n", 130+i, i)
 		vectors += fmt.Sprintf("0.%d,-0.%d\n", 7*i, 11*i)
 	}
-	const refused, declared, frozen = "error: the untrained model depends", "--file declares", `{"w": "fixed"}`
+	const refused, declared, frozen = "error: the untrained model depends", "--public declares", `{"w": "fixed"}`
 
 	for _, c := range []struct {
 		file, tensor, source, kinds string
 		isLocal                     bool
 		want                        string
 	}{
-		{"", "w", "vectors", "{}", false, "public with --file" + initialIfRandom + ". Half of the data gives other values of w"},
+		{"", "w", "vectors", "{}", false, "with --public" + initialIfRandom + ". Half of the data gives other values of w"},
 		{"data/vectors.txt", "w", "vectors", "{}", false, declared},
 		{"sample/vectors.txt", "w", "vectors", frozen, false, declared},
-		{"sample", "w", "vectors", "{}", false, refused},
+		{"sample", "w", "vectors", "{}", false, "name a single file"},
 		{"data/vectors.txt", "w", "labs", "{}", false, refused},
 		{"", "w", "vectors", frozen, false, refused},
 		{"", "w", "vectors", frozen, true, "Only their hashes are sent"},
@@ -178,7 +178,7 @@ for task in consilium.rounds([("head", np.zeros(2, "f4")), ("%s", np.resize(%s, 
 		f := &CheckFlags{folder: "sample", Out: "program.toml", Frozen: FrozenFlag{c.isLocal}, estimate: estimateFlags{hospitals: 4, line: 100}}
 		f.Command = []string{python, "train.py"}
 		f.Reads = "data"
-		f.Files = strings.Fields(c.file)
+		f.Public = strings.Fields(c.file)
 		var printed strings.Builder
 		r, err := checkProgram(t.Context(), &cli.App{Stdout: &printed, Stderr: &printed}, f)
 

@@ -27,6 +27,9 @@ func New(a *cli.App) *cobra.Command {
 	return a.Group("program", "Check, pack and serve training programs", newProgramCheck(a), newProgramServe())
 }
 
+// PublicUsage describes the flag --public.
+const PublicUsage = "a file in the folder of data that has no patients, so that the untrained model may start from it; repeatable"
+
 // CheckFlags are the flags of `program check`. Rehearsals and proposals use them to try and pack a program.
 type CheckFlags struct {
 	scriptpack.Request
@@ -126,7 +129,8 @@ func newProgramCheck(a *cli.App) *cobra.Command {
 	flags.StringVar(&f.dictionary, "dictionary", "", "dictionary of the table's variables (default: drafted from it)")
 	flags.StringVar(&f.Reads, "reads", "", "the relative path at which the program opens its table, or its folder of data")
 	flags.StringVar(&f.folder, "folder", "", "folder of data for the program (default: the one at --reads, or that of the study's approval)")
-	for _, name := range []string{"reads", "folder"} { // `program serve` has a --folder with another meaning
+	flags.StringArrayVar(&f.Public, "public", nil, PublicUsage)
+	for _, name := range []string{"reads", "folder", "public"} { // `program serve` has a --folder with another meaning
 		_ = flags.SetAnnotation(name, cli.TypedOnlyAnnotation, []string{})
 	}
 	flags.StringArrayVar(&f.Files, "file", nil,
@@ -145,7 +149,7 @@ func checkOnlyStudy(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return cli.BadInput(errors.New("--study runs the study's own program: leave out the command"))
 	}
-	for _, name := range strings.Fields("table dictionary reads file setting out frozen rounds batch hospitals line") {
+	for _, name := range strings.Fields("table dictionary reads file public setting out frozen rounds batch hospitals line") {
 		if cmd.Flags().Changed(name) {
 			return cli.BadInput(fmt.Errorf("--%s is for packing a program, and cannot be combined with --study", name))
 		}
@@ -155,7 +159,6 @@ func checkOnlyStudy(cmd *cobra.Command, args []string) error {
 
 // checkProgram bundles a program's files, runs it in a temporary folder as a federation of one hospital, and writes the bundle.
 func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport, error) {
-	f.Declared = f.Files
 	if len(f.Files) == 0 {
 		f.Files = FilesAmong(f.Command[1:])
 	}
@@ -297,7 +300,7 @@ func programWarnings(b *trainer.Bundle) []string {
 	}
 	if filepath.Base(b.CheckedWith) == "torchrun" && len(b.Run) > 0 && strings.HasPrefix(b.Run[0], "-") {
 		warnings = append(warnings, "The options of torchrun are packed with the program, so a hospital that runs python3 cannot start it. "+
-			"Check it with python3, and let each hospital name torchrun in its config.toml.")
+			"Check it with python3: each hospital decides how many processes it starts.")
 	}
 	return warnings
 }
