@@ -82,8 +82,8 @@ var explanations = []Explanation{
 		"at the home", Default: "file in table.toml", Example: `"/srv/export.csv"`},
 	{Key: "metrics", Meaning: "HOST:PORT of the unauthenticated endpoints for metrics and health", Default: "nowhere",
 		Example: `"127.0.0.1:7412"`},
-	{Key: "program", Meaning: "how to run the training programs of studies: the socket of a sandbox, or an " +
-		"interpreter's command", Default: "this hospital runs none", Example: `"unix:/run/consilium/program.sock"`},
+	{Key: "program", Meaning: "how to run the training programs of studies: the socket of the sandbox. A command in its place " +
+		"lets them read the node's keys", Default: "this hospital runs none", Example: `"unix:/run/consilium/program.sock"`},
 	{Key: "archives", Meaning: "folders that are bound read-only into the sandbox, where every program can read them; a study's folder " +
 		"below one is not copied", Default: "none", Example: `["/srv/archive"]`},
 	{Key: "page", Meaning: "HOST:PORT of the web page for approving studies, or \"off\"",

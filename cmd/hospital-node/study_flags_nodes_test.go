@@ -193,7 +193,7 @@ func TestAProposerReadsBeforeTheTrialThatItsNodeRunsNoPrograms(t *testing.T) {
 
 		var out strings.Builder
 		execute(t.Context(), []string{"study", "propose", "--home", w.dir, "--program", "false", "--exact"}, &out, &out)
-		if strings.Contains(out.String(), "runs no programs yet") != isWarned {
+		if strings.Contains(out.String(), "runs no programs yet. Before the study can be sent, start the sandbox") != isWarned {
 			t.Errorf("with %q, want the warning: %v\n%s", settings, isWarned, &out)
 		}
 	}

@@ -58,7 +58,7 @@ func TestAProgramIsProposed(t *testing.T) {
 		Approve: true,
 		Hash:    refused.Hash,
 		Accept:  exactly,
-	}); err == nil || !strings.Contains(err.Error(), "runs no programs") {
+	}); err == nil || !strings.Contains(err.Error(), "runs no programs of other people. To let it, start the sandbox") {
 		t.Fatal(err)
 	}
 	unpacked, _ := filepath.Glob(filepath.Join(f.Homes[0], "studies", "*", "program", "*"))
