@@ -182,6 +182,29 @@ func TestAnApprovalWalksAnArchiveOnce(t *testing.T) {
 	}
 }
 
+func TestTheConsentToAnArchiveForALastRunIsRecorded(t *testing.T) {
+	f := newFederation(t, 3)
+	files, folders := f.folderStudy()
+	shown, err := f.services[0].Propose(t.Context(), Wanted{Files: files, Folder: folders[0], Accept: exactly})
+	require.NoError(t, err)
+	settings := "name = 'x'\nprogram = 'unix:/no/sandbox'\narchives = ['/srv/ct']\n"
+	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[0], "config.toml"), []byte(settings), 0o600))
+	_, err = f.services[0].Show(t.Context(), shown.Hash, "")
+	require.NoError(t, err)
+
+	p := f.read(0, shown.Hash).Provenance.Entry.Study
+	f.alter(0, func(s *Service) { s.alone.retries[p.ID] = retry{} }) // as after a last run that could not start
+	listed, err := f.services[0].approveAgain(t.Context(), p, Reply{Approve: true, Person: "Anna Weber"})
+	require.NoError(t, err)
+
+	events, err := record.Read(f.Homes[0])
+	require.NoError(t, err)
+	events = slices.DeleteFunc(events, func(e record.Event) bool { return e.Person != "Anna Weber" })
+	if listed == nil || len(events) != 1 || !strings.Contains(events[0].Sentence(), "whole archive /srv/ct") {
+		t.Errorf("the approval gives %v, and the record has %+v, want one line with the consent", listed, events)
+	}
+}
+
 func TestAnApprovalOpensNoArchiveThatWasNotShown(t *testing.T) {
 	f := newFederation(t, 3)
 	files, folders := f.folderStudy()

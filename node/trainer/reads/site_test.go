@@ -72,6 +72,21 @@ func TestOnlyAFolderBelowAnArchiveIsReadInPlace(t *testing.T) {
 	}
 }
 
+func TestEachLaunchChecksAFolderOutsideAnArchive(t *testing.T) {
+	top := folderWith(t, "ecg/a", "", "notes/a", "")
+	folder := filepath.Join(top, "ecg")
+	site := NewSite(t.TempDir(), "sh", nil)
+	_, err := site.Provide(folder)
+	require.NoError(t, err)
+
+	_, err = NewSite(t.TempDir(), sandboxSeeing(t, top), nil).Provide(folder)
+	expectError(t, err, "to the programs of all studies")
+
+	expectOutput(t, folder, "ln -s ../notes later", "")
+	_, err = site.Provide(folder)
+	expectError(t, err, "symbolic link")
+}
+
 func TestALaunchReadsOnlyTheTopOfAnArchive(t *testing.T) {
 	archive := folderWith(t, "ct/train/a", "")
 	folder := filepath.Join(archive, "ct")

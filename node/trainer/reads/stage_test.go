@@ -91,14 +91,16 @@ func TestAPathCannotLeaveTheStage(t *testing.T) {
 }
 
 func TestAFolderCannotReachTheHome(t *testing.T) {
-	top := folderWith(t, "home/studies/key", "key", "good/a", "a", "linking/a", "a", "circle/a/b", "b")
+	top := folderWith(t, "home/studies/key", "key", "good/a", "a", "linking/a", "a", "circle/a/b", "b",
+		"ecg/a", "a", "ecg-all/a", "a")
 	expectOutput(t, top, "mkdir empty; ln -s home alias; ln -s ../home linking/Miller; ln -s .. circle/a/Miller; ln -s a good/b", "")
+	expectOutput(t, top, "ln -s ../ecg-all/a ecg/Miller", "") // the neighbour's path begins with the folder's
 	home := filepath.Join(top, "home")
 	require.NoError(t, NewSite(home, "", nil).Check(filepath.Join(top, "good")))
 
 	for name, want := range map[string]string{
 		".": "overlaps", "home/studies": "overlaps", "alias": "overlaps", "linking": "symbolic link", "circle": "symbolic link",
-		"empty": "is empty", "gone": "cannot be read", "good/a": "cannot be read",
+		"empty": "is empty", "gone": "cannot be read", "good/a": "cannot be read", "ecg": "symbolic link",
 	} {
 		for _, site := range []Site{NewSite(home, "", nil), NewSite(home, "unix:/nowhere", []string{top})} {
 			err := site.Check(filepath.Join(top, name))
