@@ -17,21 +17,21 @@ jobs:
     timeout-minutes: 90
     container:
       image: golang:1.26-bookworm # as root on Debian, the gate installs what it needs
-      options: --privileged # its cases make network namespaces, and it builds an image
+      # Its cases make network namespaces, and it builds an image. Without an init, killed programs stay as zombies.
+      options: --privileged --init
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$PWD" && apt-get update -q && apt-get install -q -y bzip2 npm
-      - uses: mamba-org/setup-micromamba@v2 # for the current PyTorch
+      - uses: mamba-org/setup-micromamba@v3 # for the current PyTorch
       - run: .ci/run
 
   vulnerabilities:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-latest
+    container: golang:1.26-bookworm # the gate's, since the standard library's vulnerabilities depend on the release of Go
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
-        with:
-          go-version: stable
+      - uses: actions/checkout@v7
+      - run: git config --global --add safe.directory "$PWD"
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.10.0 ./...
