@@ -100,7 +100,7 @@ func withFileName(advice string, m *Mapping) string {
 		tomlText(query)).Replace(advice)
 }
 
-const flattenAdvice = `export the result of a query with one row for each patient (docs/tables.md, "OMOP and FHIR")`
+const flattenAdvice = `export the result of a query with one row for each patient (docs/reference/table-files.md, "OMOP and FHIR")`
 
 // isOMOP reports whether the columns are those of a table of the OMOP Common Data Model, whose values are numbers of concepts.
 func isOMOP(columns []string) bool {
