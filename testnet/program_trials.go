@@ -1,38 +1,67 @@
 package testnet
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 	"sync"
 
-	"consilium/model/curve"
 	"consilium/node/trainer"
 	"consilium/protocol"
+	"consilium/testnet/input"
 	"consilium/testnet/rehearsal"
 )
 
-// tellWarnings prints what packing has found, so that a person need not wait for a training that is known to be wrong. The results
-// repeat it.
+// tellWarnings prints what packing has found, so that a person need not wait for the results, which repeat it.
 func (x *programTraining) tellWarnings(demo rehearsal.Demo) {
 	if warnings := slices.Concat(x.plan.Warnings(), x.packWarnings); len(warnings) > 0 {
 		demo.Progressf("Known before the training:\n  %s", strings.Join(warnings, "\n  "))
 	}
 }
 
-// auditDemo is audit after a demo's training, while a person waits. isTrained says that the training and the last runs are complete.
-func (x *programTraining) auditDemo(ctx context.Context, report *TrainReport, isTrained bool) []string {
-	// Forks agree on the order of a set, which would hide a fault from the trials. A script that depends on it has made other examples
-	// in its last runs than in its trainings, and has a remark by now.
+// refusalOf returns the known differences of a script that the rehearsal packs itself. A stored pack or a saved run trains as it did.
+func (x *programTraining) refusalOf(b *trainer.Bundle) error {
+	if x.packed != nil || x.savedBy != "" {
+		return nil
+	}
+	return b.Refusal()
+}
+
+// audit tries the program on altered tables before the training, as `program check` does. It adds its findings to the plan, or refuses
+// the program.
+func (x *programTraining) audit(ctx context.Context) error {
+	if x.isRepeat {
+		return nil
+	}
+	limited, cancel := context.WithTimeout(ctx, x.Wait)
+	defer cancel()
+
+	hospitals, err := x.trialConfigs(limited)
+	if err != nil {
+		return err
+	}
+	_ = trainer.Audit(limited, x.plan.Bundle, x.start, hospitals...) // it cannot fail for a bundle that was inspected
+	if ctx.Err() != nil {                                            // the findings would blame the program for the trials that were killed
+		return context.Cause(ctx)
+	}
+
+	if err := cmp.Or(x.refusalOf(x.plan.Bundle), x.plan.CheckDifferences()); err != nil {
+		return &input.Error{Cause: err}
+	}
+	return nil
+}
+
+// trialConfigs returns the hospitals' configurations for trials, which report their progress.
+func (x *programTraining) trialConfigs(ctx context.Context) ([]trainer.Config, error) {
 	var options []string
-	hasRemarks := slices.ContainsFunc(report.Training, func(r curve.Report) bool { return len(r.Remarks) > 0 })
-	if x.script != nil && isTrained && !hasRemarks && x.mode != Process {
+	if x.script != nil {
 		options = x.script.forks.Options()
 	}
 
 	var mutex sync.Mutex
 	trials := 0
-	found := x.audit(ctx, func() []string {
+	beforeTrial := func() []string {
 		mutex.Lock()
 		defer mutex.Unlock()
 		if script := rehearsal.ScriptOf(ctx); script != nil {
@@ -40,48 +69,21 @@ func (x *programTraining) auditDemo(ctx context.Context, report *TrainReport, is
 			script.Trying(trials)
 		}
 		return options
-	})
-
-	if isTrained && ctx.Err() != nil {
-		return x.addFaults(trainer.Interrupted)
 	}
-	return found
-}
 
-// audit tries the program on altered tables, as `program check` does. It adds its findings to the plan, and returns them. Without
-// beforeTrial, each trial is a new interpreter.
-func (x *programTraining) audit(ctx context.Context, beforeTrial func() []string) []string {
-	if x.isRepeat || ctx.Err() != nil {
-		return nil
-	}
-	limited, cancel := context.WithTimeout(ctx, x.Wait)
-	defer cancel()
-
-	var hospitals []trainer.Config
-	for i := range x.Names {
-		cfg := x.config(protocol.Party(i+1), nil)
-		cfg.BeforeTrial = beforeTrial
-		if err := x.placeForTrials(&cfg); err != nil {
-			return nil
+	hospitals := make([]trainer.Config, len(x.Names))
+	for i := range hospitals {
+		hospitals[i] = x.config(protocol.Party(i+1), nil)
+		hospitals[i].BeforeTrial = beforeTrial
+		if err := x.placeForTrials(&hospitals[i]); err != nil {
+			return nil, err
 		}
-		hospitals = append(hospitals, cfg)
 	}
 
-	bundle := *x.plan.Bundle
-	known := len(bundle.Faults)
-	_ = trainer.Audit(limited, &bundle, x.start, hospitals...) // it cannot fail for a bundle that was inspected
-
-	if ctx.Err() != nil { // the findings would blame the program for the trials that were killed
-		return nil
+	// Forks agree on the order of a set, which would hide a fault from the trials. A script that depends on it makes other examples in a
+	// fork than when it was packed, and gets a new interpreter for each trial.
+	if options != nil && !trainer.RepeatsExamples(ctx, hospitals[0], x.plan.Bundle, x.start) {
+		options = nil
 	}
-	return x.addFaults(bundle.Faults[known:]...)
-}
-
-// addFaults returns its arguments. The hospitals' trainers may still read the plan, so they go into a copy.
-func (x *programTraining) addFaults(faults ...string) []string {
-	plan, bundle := *x.plan, *x.plan.Bundle
-	bundle.Faults = slices.Concat(bundle.Faults, faults)
-	plan.Bundle = &bundle
-	x.plan = &plan
-	return faults
+	return hospitals, nil
 }

@@ -57,7 +57,7 @@ func TestASavedRunAndAPackOf0160GainNothing(t *testing.T) {
 model = torch.nn.Sequential(torch.nn.BatchNorm1d(2), torch.nn.Linear(2, 2))
 model.register_buffer("key", torch.tensor(2**24 + 1))
 data = torch.randn(20, 2), torch.arange(20) % 2
-consilium.fit(model, data, test=data, epochs=2, best="auc")
+consilium.fit(model, data, test=data, epochs=2, best="auc", norm="joint", accept=["buffers"])
 `
 	pack := func(head, tail string, files map[string]string) *trainer.Bundle {
 		s, err := readManifest(t.Context(), write(t, head+"hospitals = 3\n[study.program]\n"+tail, files), Virtual)
@@ -78,7 +78,8 @@ consilium.fit(model, data, test=data, epochs=2, best="auc")
 	expect("a new run", earlier, "control =", "breaks_ties =", "round integers")
 
 	earlier.JointNorms.Control, earlier.Loop.BreaksTies = 0, false
-	earlier.Run, earlier.Files = []string{"train.py"}, []trainer.File{{Name: "train.py", Text: script}}
+	unchosen := strings.Replace(script, `, norm="joint", accept=["buffers"]`, "", 1) // which a new run would refuse
+	earlier.Run, earlier.Files = []string{"train.py"}, []trainer.File{{Name: "train.py", Text: unchosen}}
 	files = map[string]string{"p.toml": string(earlier.Encode())}
 	expect("a pack", pack(fmt.Sprintf("program = '%s'\n", python), "file = 'p.toml'\n", files), "round integers")
 }

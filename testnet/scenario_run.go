@@ -50,13 +50,18 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 		defer remove()
 	}
 
+	x, isProgram := s.workload.(*programTraining)
+	if isProgram {
+		if err := x.audit(ctx); err != nil {
+			return nil, err
+		}
+	}
 	n, err := s.run(ctx, opt)
 	if n == nil {
 		return nil, err
 	}
-	if x, isProgram := s.workload.(*programTraining); isProgram && err == nil {
+	if isProgram && err == nil {
 		x.conclude(ctx, n.trainings.Reached.State, "")
-		x.audit(ctx, nil)
 	}
 	var v *verdict
 	if err == nil {

@@ -234,7 +234,7 @@ func (e *experiment) scenarioOf(seed uint64) (*scenario, error) {
 	return s, nil
 }
 
-// Audit tries a program on altered tables, and returns all warnings about it.
+// Audit tries a program on altered tables, and returns all warnings about it, or its refusal.
 func (e *experiment) Audit(ctx context.Context) ([]string, error) {
 	if !e.hasProgram() {
 		return nil, nil
@@ -243,10 +243,11 @@ func (e *experiment) Audit(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	defer e.Release(e.Study.Seed) // so that no run gets the plan with the findings
 
 	x := s.workload.(*programTraining)
-	x.audit(ctx, nil)
-	return x.plan.Warnings(), ctx.Err()
+	err = x.audit(ctx)
+	return x.plan.Warnings(), err
 }
 
 // Release frees the tables and the temporary files of a seed.

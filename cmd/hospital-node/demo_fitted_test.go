@@ -56,9 +56,9 @@ func TestADemoNamesWhatTheHospitalsHaveFittedDifferently(t *testing.T) {
 		w.write(name+"/rows.csv", rows.String())
 	}
 
-	printed := w.run(exitOK, "demo aachen bern chur --rounds 1 --reads data --program '"+python+" train.py'")
+	printed := w.run(exitInput, "demo aachen bern chur --rounds 1 --reads data --program '"+python+" train.py'")
 	w.expect(printed, "scikit-learn's LabelEncoder", "a fixed list of all classes", "scikit-learn's SimpleImputer", "The classes of the Cases",
-		"tensors that Counted holds")
+		"tensors that Counted holds", `accept=["rows"]`)
 	for _, sound := range []string{"OneHotEncoder", "Polynomial", "ColumnTransformer", "learn's StandardScaler", "MinMax", "PCA", "Binarizer",
 		"Logistic", "that Fixed", "that <lambda>"} {
 		if strings.Contains(printed, sound) {

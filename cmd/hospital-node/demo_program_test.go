@@ -20,15 +20,6 @@ func skipWithoutNumPy(t *testing.T) {
 	}
 }
 
-// The trial of this program has a finding only if the model has been written by then.
-const looksForResults = `
-import consilium, os, numpy as np
-study = consilium.start()
-faults = ["The trial has found the model."] * ("trial" in study["study"] and os.path.exists(study["settings"]["model"]))
-for task in consilium.rounds([("w", np.zeros(1, "f4"))], faults=faults, tries_metrics=True):
-    task.answer([task.arrays()[0] + 1], 100)
-`
-
 // demoOf runs a program, whose setting model names the file of its result. It returns what the demo prints, and its report.json.
 func demoOf(t *testing.T, program string) (printed string, report []byte) {
 	long.SkipIfShort(t)
@@ -42,14 +33,6 @@ func demoOf(t *testing.T, program string) (printed string, report []byte) {
 	report, err := os.ReadFile(filepath.Join(out, "report.json"))
 	require.NoError(t, err)
 	return printed, report
-}
-
-func TestADemoHasItsResultsBeforeTheTrials(t *testing.T) {
-	printed, report := demoOf(t, looksForResults)
-	finding := regexp.MustCompile("The trial has found the model")
-	if len(finding.FindAllString(printed, -1)) != 1 || !finding.Match(report) {
-		t.Errorf("want the trial's finding in the report, and once in:\n%s", printed)
-	}
 }
 
 // The copy of this program has a loss of 7 only if the joint model has been written by then.

@@ -1,10 +1,8 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -29,7 +27,8 @@ def note(launch): os.write(os.open(settings["log"], os.O_WRONLY | os.O_APPEND | 
 if is_trial or study.get("inspect"): note("trial" if is_trial else "packing")
 if is_trial and settings.get("hangs"): signal.pause()
 split = str(hash("the order of a set") if settings.get("by_set") else 0)
-for task in consilium.rounds([("w", np.zeros(1, "f4"))], method="fit", loop={"no_test": True}, split=split, faults=["A known fault."]):
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], method="fit", loop={"no_test": True}, split=split,
+                             accept=["rows"], faults=["A known fault."]):
     if task.is_result: break
     if task.train and not is_trial: note("training")
     task.answer([task.arrays()[0] + 1], 100)
@@ -63,6 +62,9 @@ func TestADemoForksTrialsAndLastRuns(t *testing.T) {
 			printed := w.run(exitOK, line+c.flags)
 
 			log := w.read("log")
+			if c.hasWarningOnLaunch { // one fork has shown that it makes other examples
+				log = strings.Replace(log, "trial forked=True\n", "", 1)
+			}
 			for launch, isFork := range map[string]bool{"packing": false, "training": false, "last run": c.lastRuns, "trial": c.trials} {
 				if !strings.Contains(log, launch) || strings.Contains(log, launch+" forked="+map[bool]string{true: "False", false: "True"}[isFork]) {
 					t.Errorf("want %s with forked=%v only:\n%s", launch, isFork, log)
@@ -73,7 +75,7 @@ func TestADemoForksTrialsAndLastRuns(t *testing.T) {
 			}
 
 			rest := printed
-			for _, text := range []string{"A known fault", "round 1/1", "A known fault", "on altered data", "trained on the same examples"} {
+			for _, text := range []string{"on altered data", "A known fault", "have the same examples", "round 1/1", "A known fault"} {
 				var found bool
 				if _, rest, found = strings.Cut(rest, text); !found {
 					t.Fatalf("%q is missing, or out of order:\n%s", text, printed)
@@ -83,35 +85,43 @@ func TestADemoForksTrialsAndLastRuns(t *testing.T) {
 	}
 }
 
-func TestCtrlCDuringTheTrialsKeepsTheResults(t *testing.T) {
-	for _, flags := range []string{"", " --json --quiet"} {
-		w, line := scriptDemo(t)
-		temp := t.TempDir()
-		t.Setenv("TMPDIR", temp)
-		p := w.start(line + " --setting hangs=1" + flags)
-		await.Until(t, "a trial runs", func() bool { return p.hasEnded() || strings.Contains(w.read("log"), "trial") })
-		p.stop()
+func TestCtrlCDuringTheTrialsLeavesNothing(t *testing.T) {
+	w, line := scriptDemo(t)
+	temp := t.TempDir()
+	t.Setenv("TMPDIR", temp)
+	p := w.start(line + " --setting hangs=1")
+	await.Until(t, "a trial runs", func() bool { return p.hasEnded() || strings.Contains(w.read("log"), "trial") })
+	p.stop()
 
-		if code := p.wait(); code != exitFailed {
-			t.Errorf("exit code %d, want %d", code, exitFailed)
-		}
-		w.expect(p.output(), "the checks of the script are incomplete", trainer.Interrupted, filepath.Join("out", "model.safetensors"))
-		w.expect(w.read("out/report.json"), trainer.Interrupted)
-		if w.read("out/model.safetensors") == "" || w.read("out/*/program-files/model.pt") != "saved" {
-			t.Error("the model or the script's file is missing")
-		}
-		left, err := os.ReadDir(temp)
-		require.NoError(t, err)
-		if len(left) > 0 {
-			t.Errorf("%v is left", left)
-		}
+	if code := p.wait(); code == exitOK || strings.Contains(w.read("log"), "training") {
+		t.Errorf("exit code %d after the launches\n%s", code, w.read("log"))
+	}
+	left, err := os.ReadDir(temp)
+	require.NoError(t, err)
+	if len(left) > 0 {
+		t.Errorf("%v is left", left)
+	}
+}
 
-		if flags != "" {
-			document, _, _ := strings.Cut(p.output(), "\n")
-			if !json.Valid([]byte(document)) || strings.Count(p.output(), `"schema"`) != 1 {
-				t.Errorf("want one document:\n%s", p.output())
-			}
-		}
+func TestEveryWayInRefusesAKnownDifferenceBeforeTheTraining(t *testing.T) {
+	w, demo := scriptDemo(t)
+	flags := fmt.Sprintf(" --rounds 1 --program '%s train.py' --setting 'log=%s/log'", systemPython, w.dir)
+	w.write("run.toml", fmt.Sprintf("program = '%s train.py'\nhospitals = 3\n[study.program]\nsettings = {log = '%s/log'}\n", systemPython, w.dir))
+	rehearsals := []string{demo, "sim --hospitals 3 --away 0" + flags, "testnet run run.toml"}
+
+	// Only the trials find that all hospitals have the same examples.
+	w.write("train.py", strings.Replace(notesLaunches, `accept=["rows"]`, "accept=[]", 1))
+	for _, line := range rehearsals {
+		w.expect(w.run(exitInput, line), "rows: "+trainer.SameExamples, `accept=["rows"]`)
+	}
+
+	w.write("train.py", strings.Replace(notesLaunches, `faults=["A known fault."]`, `findings=[dict(kind="differs", name="loss", text="No mean.")]`, 1))
+	check := fmt.Sprintf("program check --setting 'log=%s/log' -- %s train.py", w.dir, systemPython)
+	for _, line := range append(rehearsals, check, "testnet up patients.csv"+flags) {
+		w.expect(w.run(exitInput, line), "loss: No mean.", `accept=["rows", "loss"]`)
+	}
+	if log := w.read("log"); strings.Contains(log, "training") {
+		t.Errorf("a refused script has trained:\n%s", log)
 	}
 }
 

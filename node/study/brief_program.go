@@ -3,6 +3,7 @@ package study
 import (
 	"bytes"
 	"fmt"
+	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/model/loop"
@@ -61,6 +62,10 @@ func (s *Study) briefPlan(plan *trainer.Plan, m Members, b *Brief) {
 	}
 	if warnings != nil {
 		b.Exact = append(b.Exact, Fact{"Warning", warnings})
+	}
+
+	if accepted := plan.Accepted(); len(accepted) > 0 {
+		b.caution(fmt.Sprintf("The author accepts known faults (%s). The results can be worse than with pooled data.", strings.Join(accepted, ", ")))
 	}
 
 	s.briefLoop(plan, b)

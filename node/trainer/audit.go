@@ -37,15 +37,21 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	followsTable := b.Fit() && !slices.ContainsFunc(faults, IsInconclusive)
 	if len(hospitals) > 1 && (!followsTable || bytes.Equal(hospitals[0].Rows, hospitals[1].Rows)) && trainAlike(ctx, b, s, hospitals) {
 		faults = slices.DeleteFunc(faults, isUnchecked)
-		faults = slices.Insert(faults, 0, SameExamples)
+		faults = slices.Insert(faults, 0, SameExamples+codeRows)
 	}
 
-	// The values alone are weaker evidence than the trials, since a table may have come standardised.
+	// The values alone are weaker evidence than the trials, and refuse nothing, since a table may have come standardised.
 	if b.looksScaled && (!b.Fit() || slices.ContainsFunc(faults, isUnchecked)) {
 		faults = append(faults, faultOfOwnScale)
 	}
 	b.addFaults(faults)
 	return nil
+}
+
+// RepeatsExamples reports whether a trial at the hospital where [Inspect] has run makes the same training examples again.
+func RepeatsExamples(ctx context.Context, cfg Config, b *Bundle, s Start) bool {
+	model, err := describe(ctx, cfg.renamedForTrial(0), b, s)
+	return err == nil && cfg.splitOf(model, s.Seed, nil) == b.inspectedSplit
 }
 
 func isUnchecked(fault string) bool { return strings.HasPrefix(fault, uncheckedPrefix) }
@@ -68,7 +74,7 @@ func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config)
 
 	// The trials on a table have said more about a loss's weights, if they have noticed them.
 	faults := slices.Concat(found...)
-	unlike := findUnlikeFitted(objects)
+	unlike := findUnlikeFitted(objects, b.preparesRows && len(faults) == 0)
 	if slices.ContainsFunc(faults, MixesPatients) {
 		unlike = slices.DeleteFunc(unlike, MixesPatients)
 	}
@@ -104,8 +110,7 @@ func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []string 
 	if err != nil {
 		return []string{Unchecked + "the metrics describe the joint model, because the client failed or took too long in a trial."}
 	}
-	faults, _ := model.printableFaults()
-	return faults
+	return model.printableFaults()
 }
 
 // reinspect starts a packed program at a hospital, refuses one that could not train there, and learns what the file does not record.
@@ -151,7 +156,7 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst,
 	trial := cfg.renamedForTrial(0)
 	trial.trialEnv = compareFitted
 	if hasOthers && Inspect(ctx, trial, &again, s) == nil && !isFirst {
-		faults = again.certainFaults
+		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !isDifference(fault) })
 	}
 	if !b.preparesRows {
 		return faults, again

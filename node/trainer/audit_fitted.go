@@ -15,20 +15,21 @@ const compareFitted = "CONSILIUM_COMPARE_FITTED=1"
 
 // fitted is the digest of one such object at one hospital. _checks/fitted.py computes it.
 type fitted struct {
-	Kind   string `json:"kind"` // transformer, classes or loss
+	Kind   string `json:"kind"` // transformer, classes, length or loss
 	Class  string `json:"class"`
 	Place  string `json:"place"` // among the objects of that kind and class
 	Digest string `json:"digest"`
 }
 
-// findUnlikeFitted returns a fault for each object that differs between two hospitals which both have it.
-func findUnlikeFitted(hospitals [][]fitted) (faults []string) {
+// findUnlikeFitted returns a fault for each object that differs between two hospitals which both have it. hasPassedTrials says
+// that the examples are known not to depend on other rows, so that a transformer can only serve something else, such as a plot.
+func findUnlikeFitted(hospitals [][]fitted, hasPassedTrials bool) (faults []string) {
 	all := slices.Concat(hospitals...)
 	for _, one := range all {
 		differs := func(other fitted) bool {
 			return other.Kind == one.Kind && other.Class == one.Class && other.Place == one.Place && other.Digest != one.Digest
 		}
-		if slices.ContainsFunc(all, differs) {
+		if slices.ContainsFunc(all, differs) && !(hasPassedTrials && one.Kind == "transformer") {
 			faults = words.Add(faults, one.fault())
 		}
 	}
@@ -40,10 +41,13 @@ func (f fitted) fault() string {
 	switch f.Kind {
 	case "loss":
 		return fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, %s. Write them "+
-			"as fixed numbers, in place of counting each hospital's own examples.%s", class, differsFromPooled, CodeMixesPatients)
+			"as fixed numbers, in place of counting each hospital's own examples.%s", class, differsFromPooled, codeRows+CodeMixesPatients)
 	case "classes":
 		return fmt.Sprintf("The classes of the %s have other numbers at some hospitals (class_to_idx), %s. Number them from a fixed "+
-			"list, also where a hospital lacks one.", class, differsFromPooled)
+			"list, also where a hospital lacks one.", class, differsFromPooled) + codeRows
+	case "length":
+		return fmt.Sprintf("The Dataset %s has one length at hospitals with unequal numbers of examples. Hospitals count by that length, "+
+			"%s. Let __len__ return a multiple of len(patients).", class, differsFromPooled) + codeRows
 	}
 
 	remedy := "Write its figures into the script, or fit it to public data and pack it with --file"
@@ -56,5 +60,5 @@ func (f fitted) fault() string {
 		remedy = "Fill missing values with a fixed number, or with 0 after consilium.StandardScaler"
 	}
 	return fmt.Sprintf("The script fits scikit-learn's %s to each hospital's own data, and it differs between the hospitals. If the "+
-		"examples pass through it, the training will differ from the pooled one. %s.", class, remedy)
+		"examples pass through it, the training will differ from the pooled one. %s.", class, remedy) + codeRows
 }

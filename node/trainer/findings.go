@@ -7,9 +7,9 @@ import (
 
 // This file classifies the sentences in which the checks of a training program report what they have found.
 //
-// Packed programs and homes store these sentences as plain text. The kind of finding that voids a study's differential privacy ends
-// with a code. Notes and inconclusive checks have fixed beginnings, which this package gives to a [Finding]. Only the sentences of a
-// library or a program that sends no kinds are classified by their own words.
+// Packed programs and homes store these sentences as plain text. A known difference from the pooled training, and a finding that voids
+// a study's differential privacy, end with codes. Notes and inconclusive checks have fixed beginnings, which this package gives to a
+// [Finding].
 
 // Beginnings of findings.
 const (
@@ -37,8 +37,11 @@ const defaultLoss = "The program's training_step does not fit its batches, so a 
 // as sentences.
 const CodeMixesPatients = " [mixes-patients]"
 
-// FindingSentence returns a finding without its code.
-func FindingSentence(text string) string { return strings.TrimSuffix(text, CodeMixesPatients) }
+// FindingSentence returns a finding without its codes.
+func FindingSentence(text string) string {
+	sentence, _ := splitFinding(text)
+	return sentence
+}
 
 // FindingSentences returns findings without their codes.
 func FindingSentences(all []string) (sentences []string) {
@@ -52,11 +55,8 @@ func FindingSentences(all []string) (sentences []string) {
 const ReadNodesTable = `Name the relative path at which the program opens its table with --reads PATH, and each node puts its own there.`
 
 // SameExamples is the finding of a rehearsal whose hospitals do not have patients of their own.
-const SameExamples = "Warning: all hospitals have trained on the same examples, so these figures say nothing about a federation or its " +
+const SameExamples = "All hospitals have the same examples, so the figures say nothing about a federation or its " +
 	"dropouts. The program probably reads one file at all of them. Let it take each hospital's rows from consilium.patients()."
-
-// Interrupted is the finding of a demo that has its results, but has not finished its trials.
-const Interrupted = Unchecked + "the program gives the pooled result, because the demo was interrupted."
 
 // VoidsEpsilon follows a finding of [MixesPatients] in a study with differential privacy.
 const VoidsEpsilon = "The study's epsilon does not hold for this program, because one patient can change the gradients of all."
@@ -71,13 +71,6 @@ func MixesPatients(text string) bool {
 // IsInconclusive reports whether a finding says that a check gave no answer.
 func IsInconclusive(text string) bool {
 	return strings.HasPrefix(text, Unchecked) || strings.HasPrefix(text, Unverified)
-}
-
-// IsCertain reports whether a finding without a kind holds for the whole study. The others, such as a gradient of zero, may be due to
-// one hospital's few rows.
-func IsCertain(text string) bool {
-	differs := strings.Contains(text, "will differ from the pooled one") || strings.Contains(text, "differs from the pooled one")
-	return differs && !IsInconclusive(text)
 }
 
 // FindingsToPack returns the findings that travel with a packed program. Notes are left out, and an inconclusive check loses its reason and

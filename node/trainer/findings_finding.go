@@ -5,18 +5,18 @@ type Finding struct {
 	Kind  string `json:"kind"`  // differs, unverified, note or warning
 	Text  string `json:"text"`  // if it is unverified, the reason
 	Claim string `json:"claim"` // that was not verified
+	Name  string `json:"name"`  // of a difference, by which a script can accept it
 }
 
-// Sentence returns the finding as it is stored, which is with the beginning that marks its kind.
+// Sentence returns the finding as it is stored, which is with the beginning or the code that marks its kind.
 func (f Finding) Sentence() string {
-	switch f.Kind {
-	case "note":
+	switch {
+	case f.Kind == "differs" && f.Name != "":
+		return f.Text + " [" + f.Name + "]"
+	case f.Kind == "note":
 		return NoteFinding + f.Text
-	case "unverified":
+	case f.Kind == "unverified":
 		return Unverified + f.Claim + ", because " + f.Text
 	}
 	return f.Text
 }
-
-// IsCertain is the function [IsCertain] for a finding with a kind.
-func (f Finding) IsCertain() bool { return f.Kind == "differs" }

@@ -26,15 +26,15 @@ import (
 // This search draws scripts from the traits in testdata/scripts, and trains each at three or four hospitals, with a plain sum in place of
 // the protocol. An oracle trains the same file on the pooled data with an ordinary loop, and compares what its last lines save.
 //
-// It cannot see mini-batches, dropout, tables, scalers, absences, privacy, 16 bits, GPUs or Lightning, and the warning about one trait
-// hides the fault of another.
+// It cannot see mini-batches, dropout, tables, scalers, absences, privacy, 16 bits, GPUs or Lightning, and the refusal of one trait
+// hides the fault of another. A refused script is trained all the same, to see whether it really differs.
 
 var onlyTraits = flag.String("traits", "", "traits, with commas, that TestDrawnScripts plays in place of the drawn ones")
 
 // failingVerdicts are those of judge in oracle.py that break the promise of consilium.fit.
 var failingVerdicts = []string{"silent", "traceback", "false alarm", "wrongly refused"}
 
-// TestDrawnScripts requires that a script gives the pooled model, or gets a warning or a refusal that names the reason.
+// TestDrawnScripts requires that a script gives the pooled model, or is refused with the reason, and that no equal one is refused.
 func TestDrawnScripts(t *testing.T) {
 	s := newScriptSearch(t)
 	if *onlyTraits != "" {
@@ -63,13 +63,13 @@ func TestDrawnScripts(t *testing.T) {
 func TestScriptsThatWereWrong(t *testing.T) {
 	s := newScriptSearch(t)
 	for _, c := range [][2]string{
-		{"class weights,halved,singly", "warned"},
-		{"ema copy", "warned"},
-		{"ramp by scheduler", "warned"},
-		{"ramp by counter", "warned"},
-		{"first batch", "warned"},
-		{"listed twice", "warned"},
-		{"shifted,running mean first", "warned"},
+		{"class weights,halved,singly", "refused"},
+		{"ema copy", "refused"},
+		{"ramp by scheduler", "refused"},
+		{"ramp by counter", "refused"},
+		{"first batch", "refused"},
+		{"listed twice", "refused"},
+		{"shifted,running mean first", "refused"},
 		{"logged rate,steps", "equal"},
 		{"weighted by rate,by group", "equal"},
 		{"rate of zero,cosine,patience", "equal"},
@@ -78,6 +78,7 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"lazy", "refused"},
 		{"ema within", "refused"},
 		{"batch norm,singly", "refused"},
+		{"batch norm,kept statistics", "equal"},
 	} {
 		if j := s.play(1, strings.Split(c[0], ",")); j.Verdict != c[1] {
 			t.Errorf("%v, want %s\n%s", j, c[1], j.said)
@@ -89,11 +90,11 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		seed            uint64
 		traits, verdict string
 	}{
-		{771213, "running mean,margin", "equal"},                      // the mean crosses the hinge between two passes of the check
-		{552261, "skewed,one without labels,mask,singly", "warned"},   // the first example that the check reads has no label
-		{338168, "new spectral_norm,in fours", "warned"},              // the power iteration has converged before the check
-		{338002, "sparse,tight", "equal"},                             // the oracle has to clip a sparse gradient
-		{115213, "by frequency,called twice,class weights", "warned"}, // the embedding's gradient is tiny beside the others
+		{771213, "running mean,margin", "equal"},                       // the mean crosses the hinge between two passes of the check
+		{552261, "skewed,one without labels,mask,singly", "refused"},   // the first example that the check reads has no label
+		{338168, "new spectral_norm,in fours", "refused"},              // the power iteration has converged before the check
+		{338002, "sparse,tight", "equal"},                              // the oracle has to clip a sparse gradient
+		{115213, "by frequency,called twice,class weights", "refused"}, // the embedding's gradient is tiny beside the others
 	} {
 		if j := s.play(c.seed, strings.Split(c.traits, ",")); j.Verdict != c.verdict {
 			t.Errorf("%v, want %s\n%s", j, c.verdict, j.said)
@@ -186,7 +187,7 @@ func (s *scriptSearch) play(seed uint64, traits []string) (j judgement) {
 
 	traits = j.Traits
 	j.said = trainer.Last(r.log.Name(), 1000)
-	ask(map[string]any{"said": j.said, "result": result, "aucs": r.aucs, "votes": r.votes})
+	ask(map[string]any{"said": j.said, "refusal": r.refusal, "result": result, "aucs": r.aucs, "votes": r.votes})
 	return j
 }
 
@@ -207,6 +208,8 @@ type rehearsal struct {
 	log    *trainer.Log    // gets all that the author would read
 	aucs   map[int]float64 // by round
 	votes  int             // on the best model
+
+	refusal string // of the known differences
 }
 
 func (r *rehearsal) config(ward string, number int, keep string) trainer.Config {
@@ -253,6 +256,10 @@ func (r *rehearsal) run(b *trainer.Bundle, wards []string) error {
 	audited := *b
 	require.NoError(r, trainer.Audit(r.Context(), &audited, start, trials...))
 	fmt.Fprintln(r.log, strings.Join(audited.Faults[len(b.Faults):], "\n"))
+	if err := audited.Refusal(); err != nil {
+		r.refusal = err.Error()
+		fmt.Fprintln(r.log, err)
+	}
 	return hospitals[0].Conclude(final)
 }
 

@@ -35,9 +35,7 @@ func (b *Bundle) takeJointNorms(offered *jointNorms) {
 		offered.Control = normControl
 	}
 	b.JointNorms = offered
-	isReplaced := func(fault string) bool { return fault == offered.Otherwise }
-	b.Faults = slices.DeleteFunc(b.Faults, isReplaced)
-	b.certainFaults = slices.DeleteFunc(b.certainFaults, isReplaced)
+	b.Faults = slices.DeleteFunc(b.Faults, func(fault string) bool { return FindingSentence(fault) == offered.Otherwise })
 }
 
 // normControl returns the control that the pack records, or 0.

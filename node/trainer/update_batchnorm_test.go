@@ -177,7 +177,7 @@ from torch import nn
 model = nn.Sequential(nn.Linear(1, 4).requires_grad_(False), nn.BatchNorm1d(4), nn.Linear(4, 2))
 y = torch.full([40], consilium.start()["number"] % 2)
 data = torch.utils.data.TensorDataset(4.0 * y[:, None] + torch.randn(40, 1), y)
-consilium.fit(model, data, test=data)
+consilium.fit(model, data, test=data, norm="joint")
 `, Config{})
 	require.NoError(t, err)
 	plan, err := NewPlan(Plan{Bundle: s.plan.Bundle, Parties: 2, Rounds: 60, Settings: Settings{Rate: 0.05, EvaluateEvery: 60}})

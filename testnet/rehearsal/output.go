@@ -29,7 +29,7 @@ type Script interface {
 	Read(description string)
 	// Ran is called after the scripts' last runs, with "" or with why one has failed. That may include patients' values.
 	Ran(failure string)
-	// Trying is called before each of the trials that follow a demo's results, with its number from 1. That holds for any program.
+	// Trying is called before each of the trials that precede a training, with its number from 1. That holds for any program.
 	Trying(trial int)
 }
 

@@ -123,11 +123,19 @@ func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	// The trials precede the runs of every shard, since they may refuse the program.
+	var warnings []string
+	if results[0] == nil || !results[0].Audited {
+		if warnings, err = jobs[0].Audit(ctx); err != nil {
+			return nil, err
+		}
+	}
 	if err := s.compute(ctx, jobs, results); err != nil {
 		return nil, err
 	}
-	if s.Shard == 0 {
-		if err := s.audit(ctx, jobs[0], results[0]); err != nil {
+	if s.Shard == 0 && !results[0].Audited {
+		if err := s.addWarnings(jobs[0], results[0], warnings); err != nil {
 			return nil, err
 		}
 	}
@@ -150,17 +158,8 @@ func (s *Sweep) Execute(ctx context.Context) (*Report, error) {
 	}
 }
 
-// audit adds the findings about the program to the first run, whose warnings the report shows. It follows the runs, so that nothing
-// which the program writes during its trials can reach them.
-func (s *Sweep) audit(ctx context.Context, first job, r *result) error {
-	if r.Audited {
-		return nil
-	}
-	warnings, err := first.Audit(ctx)
-	if err != nil {
-		return err
-	}
-
+// addWarnings adds the findings about the program to the first run, whose warnings the report shows.
+func (s *Sweep) addWarnings(first job, r *result, warnings []string) error {
 	for _, warning := range warnings {
 		r.Run.Setting.Warnings = words.Add(r.Run.Setting.Warnings, warning)
 	}

@@ -84,7 +84,7 @@ class Arguments(unittest.TestCase):
         self.assertEqual((packed["faults"], early["values"][-1], list(late["values"][4:])), ([], 1, [0, 1, 0]))
         np.testing.assert_allclose(late["values"][:4], gradient(model, squared_error(model, DATA[:])), rtol=1e-5)
         self.assertTrue(packed["freezes_norm"])
-        self.assertIn('norm="freeze"', faults(line(nn.BatchNorm1d(1))))
+        self.assertIn("has BatchNorm", faults(line(nn.BatchNorm1d(1))))
 
 
 class Tuned(nn.Module):

@@ -194,7 +194,7 @@ class Modes(unittest.TestCase):
     def test_a_model_wholly_in_evaluation_mode_trains(self):
         packed, modes = self.train(transfer_model().eval())
         self.assertEqual(modes, (True, True))
-        self.assertRegex("".join(packed["faults"]), r"BatchNorm.*keep the pretrained statistics")
+        self.assertRegex("".join(packed["faults"]), r"BatchNorm.*keeps pretrained statistics")
         self.assertNotIn("group", "".join(packed["faults"]))
 
     def test_group_norm_says_what_it_destroys(self):

@@ -83,7 +83,7 @@ class State(unittest.TestCase):
         model = line(nn.BatchNorm1d(1, track_running_stats=False))
 
         def program():
-            consilium.fit(model, inputs="size", outcome="size")
+            consilium.fit(model, inputs="size", outcome="size", norm="joint")
             self.fail("this line is noted, and never runs")
 
         (packed,), _ = run(program, [], **TABLE)

@@ -30,5 +30,5 @@ if __name__ == "__main__":
     optimizer = torch.optim.Adam(model.parameters(), lr=0.01)
     scheduler = torch.optim.lr_scheduler.CosineAnnealingLR(optimizer, EPOCHS)
     consilium.fit(model, DataLoader(train, batch_size=128, shuffle=True), nn.CrossEntropyLoss(), optimizer=optimizer, scheduler=scheduler,
-                  epochs=EPOCHS, test=DataLoader(val, batch_size=128), best="accuracy")
+                  epochs=EPOCHS, test=DataLoader(val, batch_size=128), best="accuracy", norm="joint")
     torch.save(model.state_dict(), "model.pt")

@@ -21,6 +21,7 @@ def find_faults(learner: Learner, indices: list[int], has_micro_batches: bool) -
     if rounded := [name for name, value in buffers.items()
                    if value.dtype in (torch.int32, torch.int64) and (value.float().to(value.dtype) != value).any()]:
         faults.append(findings.differs(
+            "buffers",
             f"The nodes round integers above {MAX_EXACT:,}, {DIFFERS}: {list_names(rounded)}. Register such a buffer with persistent=False, "
             "and give it the same values at every hospital."))
 
@@ -30,7 +31,7 @@ def find_faults(learner: Learner, indices: list[int], has_micro_batches: bool) -
             unlike = unlike or _compare_with_parts(learner, indices, is_grown, has_micro_batches)
     if unlike:
         faults.append(findings.differs(
-            f"The step changes buffers for each micro-batch, and the nodes average them over the hospitals, {DIFFERS}: "
+            "buffers", f"The step changes buffers for each micro-batch, and the nodes average them over the hospitals, {DIFFERS}: "
             f"{list_names(unlike)}. Only a running mean or a count is exact, and only without micro_batch."))
     return faults
 

@@ -11,6 +11,7 @@ from .._fit.setup import Setup
 from .._model import loss_modules
 from .._node import transformers
 from .._node.arrays import array
+from . import lengths
 
 _MAX_VALUES = 1000  # of a tensor of the loss; a larger one is taken for data
 
@@ -19,10 +20,9 @@ def describe(setup: Setup) -> list[dict[str, str]]:
     """Returns entries with a kind, a class and a digest. Entries of equal kind, class and place describe the same object."""
     found: list[tuple[str, str, str, Any]] = [("transformer", name, "", values) for name, values in transformers.learnt.items()]
 
-    data = setup.arguments.data
-    dataset = data.dataset if isinstance(data, torch.utils.data.DataLoader) else data
-    if classes := loaders.digest_classes(dataset):
-        found.append(("classes", type(dataset).__name__, "", classes))
+    if classes := loaders.digest_classes(setup.dataset):
+        found.append(("classes", type(setup.dataset).__name__, "", classes))
+    found += [("length", type(dataset).__name__, str(len(dataset)), period) for dataset, period in lengths.periods(setup.dataset)]
 
     # A step may refer to all examples, or to a weight for each.
     loss, examples = setup.arguments.loss or setup.arguments.step, len(setup.learner.learn)

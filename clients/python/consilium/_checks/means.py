@@ -15,7 +15,7 @@ MODELS = 3  # the untrained one, and random neighbours: F1 is 0 in every batch o
 MAX_NAMED = 5
 
 NO_MEAN = findings.differs(
-    "The metric %s is not a mean over the examples, so its figure is an average over batches, and differs from the pooled one. "
+    "metric", "The metric %s is not a mean over the examples, so its figure is an average over batches, and differs from the pooled one. "
     'Return "scores" and "labels" for the AUC or a confusion matrix, and (mean, count) for a ratio such as precision. For F1 or '
     "RMSE, return the means from which it follows.")
 UNVERIFIED = findings.unverified("the metrics are means over the examples", "measure raised %s on parts of a batch.")

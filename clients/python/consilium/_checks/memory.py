@@ -20,12 +20,15 @@ from .._node import findings
 from .pooling import DIFFERS, flat_gradient, tolerance_of
 
 COUNTS_CALLS = findings.differs(
+    "state",
     f"The step's gradient depends on its earlier calls, as with a counter, {DIFFERS}. A hospital calls it for every micro-batch, and "
     "starts anew after a restart. Use a fixed value, or current_epoch in a LightningModule.")
 READS_SCHEDULER = findings.differs(
+    "state",
     "The step reads the scheduler or the learning rate, which do not advance at the hospitals, so the training %s differ from the pooled "
     "one. Use a fixed value, or current_epoch in a LightningModule.")
 AVERAGES_WEIGHTS = findings.differs(
+    "state",
     "The step keeps an average or a copy of the weights outside the model. The lines after consilium.fit find that untrained. If they use "
     "it, their result will differ from the pooled one. Use the model itself, with best= or a rate that decays.")
 

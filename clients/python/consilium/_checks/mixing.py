@@ -11,7 +11,7 @@ from .._model.calls import Call, recording
 from .._node import findings
 
 MIXES_EXAMPLES = findings.differs(
-    "The model's output for one patient depends on the other patients in the batch, so predictions change with the order "
+    "batch", "The model's output for one patient depends on the other patients in the batch, so predictions change with the order "
     "of the rows, and the training will differ from the pooled one. Pass batch_first=True to an LSTM, GRU, Transformer "
     "or attention layer, and look for a mean, a softmax or a reshape across dimension 0.")
 MAX_EXAMPLES = 7

@@ -16,12 +16,12 @@ _WITHOUT_EFFECT = (*_DEFINITIONS, ast.Import, ast.ImportFrom, ast.Pass, ast.Retu
 _MAX_UNUSED = 3  # objects that are named
 _ENDLESS_WARM_UP = findings.note("the learning rate rises through all epochs, and never reaches the optimiser's. That warm-up seems to count "
                                  "batches, but consilium.fit steps the scheduler once an epoch. Write its lengths in epochs.")
-_SEVERAL_OPTIMISERS = findings.note("the script has optimisers for separate parts of the model, and consilium.fit steps at most one: "
-                                    f"{loop_optimiser.SEVERAL_OPTIMISERS}.")
+_SEVERAL_OPTIMISERS = findings.differs("optimiser", "The script has optimisers for separate parts of the model, and consilium.fit steps "
+                                       f"at most one: {loop_optimiser.SEVERAL_OPTIMISERS}.")
 
 
 def find_faults(model: torch.nn.Module, loop: Optional[Loop]) -> list[str]:
-    """Notes for the author. A script that would call fit again is refused now, and not only after the training."""
+    """Sentences for the author. A script that would call fit again is refused now, and not only after the training."""
     faults = list(_describe_unused(model, loop))[:_MAX_UNUSED]
     if loop and loop.is_still_warming_up:
         faults.append(_ENDLESS_WARM_UP)
@@ -67,10 +67,11 @@ def _describe_unused(model: torch.nn.Module, loop: Optional[Loop]) -> Iterator[s
     for value in objects:
         if is_of_model(value) and value not in used:
             settings = _format_settings(value.param_groups[0], "lr momentum weight_decay")
-            yield findings.note(
-                f"the script's optimiser {type(value).__name__} is not used, and nor are its choice of parameters and its "
+            yield findings.differs(
+                "optimiser", f"The script's optimiser {type(value).__name__} is not used, and nor are its choice of parameters and its "
                 f"settings{settings}. Pass consilium.fit optimizer= and epochs=.")
         elif loop_schedule.is_scheduler(value) and is_of_model(getattr(value, "optimizer", None)) and value not in used:
+            # The script's own loop may not have stepped it either, so this is no known difference.
             settings = _format_settings(vars(value), "step_size gamma T_max T_0 factor patience total_steps")
             yield findings.note(f"the script's scheduler {type(value).__name__} is not used{settings}. Pass consilium.fit scheduler=.")
 

@@ -39,12 +39,12 @@ class _Reader:
     def read(self, index: int) -> bytes:
         seeds.seed(0)
         try:
-            numbers = _numbers(self.data[index])
+            found = numbers(self.data[index])
         except Exception:  # the training reports examples that cannot be read
             self.unreadable.append(index)
             return b""
         self.readable.append(index)
-        return numbers
+        return found
 
     def has_met_outage(self) -> bool:
         """Reports whether most reads have failed, or an outage has begun or ended among them."""
@@ -56,10 +56,10 @@ class _Reader:
         return not set(self.readable).isdisjoint(self.unreadable)
 
 
-def _numbers(item: Any) -> bytes:
+def numbers(item: Any) -> bytes:
     """Texts are left out, since a file's path may contain the working folder."""
     if isinstance(item, (Mapping, list, tuple)):
-        return b"".join(map(_numbers, item.values() if isinstance(item, Mapping) else item))
+        return b"".join(map(numbers, item.values() if isinstance(item, Mapping) else item))
     if not isinstance(item, (torch.Tensor, np.ndarray, np.number, int, float)):
         return b""
 

@@ -1,6 +1,6 @@
 """The arguments of consilium.fit, and the combinations that it refuses."""
 import dataclasses
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from typing import Any, Optional, Union
 
 import torch
@@ -56,6 +56,7 @@ class Arguments:
     max_grad_norm: Any
     best: Any
     patience: Any
+    accept: Sequence[str]
     refused: Mapping[str, Any]
 
     @property
@@ -84,6 +85,8 @@ class Arguments:
             raise TypeError("consilium.fit takes step(model, batch) or loss(output, target), and not both")
         if self.standardise and self.inputs is None:
             raise TypeError("standardise=True needs inputs and outcome: in a Dataset, standardise by the figures of consilium.pooled")
+        if not isinstance(self.accept, Collection) or not all(isinstance(name, str) for name in self.accept):
+            raise TypeError(f'accept takes the names of findings, as in accept=["loss"], got {self.accept!r}')
         if self.missing not in (None, "indicator"):
             raise TypeError(f'missing must be "indicator" or None, got {self.missing!r}')
         if self.missing and self.inputs is None:

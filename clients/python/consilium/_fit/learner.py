@@ -127,9 +127,8 @@ class Learner:
         self.model.train()
         for module in self._always_evaluating:
             module.training = False
-        for module in self.model.modules() if self.has_frozen_statistics else ():
-            if isinstance(module, groupnorm.BatchNorm):
-                module.training = False
+        if self.has_frozen_statistics:
+            groupnorm.keep_statistics(self.model)
         return self.model
 
     def batch_norms(self) -> list[Any]:

@@ -4,12 +4,13 @@ from typing import Any, Optional
 
 import torch
 
-from .._node import corrections, launch
+from .._node import corrections, findings, launch
 from .learner import Learner, sample_readable
 from .short_form import Supervised
 
-ROUNDED = ("The batch's numbers are rounded to the 16 bits of the model, which fails on float32, and some are so large that they lose "
-           "whole units. Standardise them in the Dataset, or let the program itself convert what enters a layer of 16 bits.")
+ROUNDED = findings.differs(
+    "precision", "The batch's numbers are rounded to the 16 bits of the model, which fails on float32, and some are so large that they "
+    "lose whole units. Standardise them in the Dataset, or let the program itself convert what enters a layer of 16 bits.")
 
 
 def number_type(model: torch.nn.Module, correction: str) -> torch.dtype:

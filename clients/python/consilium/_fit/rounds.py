@@ -52,7 +52,8 @@ def _follow_progress(setup: Setup, task: Task) -> None:
     setup.progress.steps_per_epoch = task.fit.get("steps_per_epoch", 1)
 
     planned = task.fit.get("rounds", setup.study.rounds)  # with epochs, they are known only once the examples are counted
-    setup.learner.has_frozen_statistics = setup.arguments.norm == "freeze" and task.number > math.ceil(planned / 4)
+    if setup.arguments.norm == "freeze":
+        setup.learner.has_frozen_statistics = task.number > math.ceil(planned / 4)
 
 
 def _predict(setup: Setup, task: Task) -> None:

@@ -34,6 +34,7 @@ class Setup:
         self.arguments = arguments
         self.study = study
         self.model = arguments.model
+        self.dataset = arguments.data.dataset if isinstance(arguments.data, torch.utils.data.DataLoader) else arguments.data
         self.faults: list[str] = []
         self.prepares_rows = noted.has_read_table or arguments.data is not None
         self._is_old_model = study.trained_by == "0.3.0"  # it predicts with the layers and inputs that it was trained with
@@ -70,6 +71,8 @@ class Setup:
         if norm in ("group", "freeze") and study.inspect and groupnorm.scripted(model):
             raise SystemExit(f'norm="{norm}" cannot change a BatchNorm within TorchScript: pass the model without torch.jit.script or trace')
         self.replaced_norms = groupnorm.replace(model, norm, keep_layers=not self._is_old_model)
+        if norm == "eval":
+            groupnorm.keep_statistics(model)
 
         of_loss = loss_modules.modules_of(self.arguments.loss or self.arguments.step)
         self.modules = [model, *of_loss, *loss_modules.modules_of(self.arguments.measure)]
@@ -165,6 +168,7 @@ class Setup:
         micro_batch = learn.max_batch if arguments.micro_batch is None else arguments.micro_batch
         self.learner = Learner(model, _kinds(model, arguments.own, self.study), learn, test, step, measure,
                                _choose_micro_batch(micro_batch), devices.choose_autocast(arguments.autocast, self.device), self.progress)
+        self.learner.has_frozen_statistics = arguments.norm == "eval"  # also if the whole model has come in evaluation mode
         self.learner.rates = state.rate_factors(model, arguments.rates or {})
         self.clipper = dpsgd.Clipper(self.learner)
         self.constant = Constant(self.learner, self.short_form, reports_loss=not (arguments.measure or self.supervised.own_step))

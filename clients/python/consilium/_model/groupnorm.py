@@ -24,8 +24,8 @@ def _apply_children(layer: nn.Module, x: torch.Tensor) -> torch.Tensor:
 def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> dict[nn.Module, nn.Module]:
     """With norm="group", replaces each BatchNorm in a module by a GroupNorm with the same scale and shift, and returns {new layer: old
     layer}. Without keep_layers, the layers inside a subclass of BatchNorm are dropped, as in the models that release 0.3.0 trained."""
-    if norm not in (None, "group", "freeze", "local"):
-        raise ValueError(f'norm={norm!r} is not supported: expected "group", "freeze", "local" or None')
+    if norm not in (None, "eval", "group", "joint", "freeze", "local"):
+        raise ValueError(f'norm={norm!r} is not supported: expected "eval", "group", "joint", "freeze" or "local"')
 
     replaced = {}
     # Unlike named_children, _modules lists a layer under each of its names if it is used twice.
@@ -36,6 +36,12 @@ def replace(model: nn.Module, norm: Optional[str], keep_layers: bool = True) -> 
         elif layer is not None:
             replaced.update(replace(layer, norm, keep_layers))
     return replaced
+
+
+def keep_statistics(model: nn.Module) -> None:
+    """Puts each BatchNorm into evaluation mode, but not the layers inside it, such as a dropout."""
+    for layer in (*(layer for layer in model.modules() if isinstance(layer, BatchNorm)), *scripted(model)):
+        layer.training = False
 
 
 def scripted(model: nn.Module) -> list[nn.Module]:

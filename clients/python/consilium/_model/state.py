@@ -10,6 +10,7 @@ import numpy as np
 
 from .._node import corrections
 from .._node.arrays import array, stored_type
+from .._node.refusal import CannotHonour
 from .._node.start import Start
 
 if TYPE_CHECKING:
@@ -179,9 +180,13 @@ def _trainable_and_buffers(model: "torch.nn.Module", state: dict[str, Any]) -> d
 
 @contextlib.contextmanager
 def unchanged(model: "torch.nn.Module") -> Iterator[None]:
-    """Restores a module's tensors afterwards."""
+    """Restores a module's tensors afterwards, and refuses one that has changed its shape."""
     before = {name: array(value).copy() for name, value in _trainable_and_buffers(model, tensors(model)).items()}
     try:
         yield
     finally:
+        for name, value in tensors(model).items():
+            if name in before and before[name].squeeze().shape != tuple(size for size in value.shape if size != 1):
+                raise CannotHonour(f"the buffer {name}, whose shape changes with the batch", "the nodes average each buffer, so register "
+                                   "it with persistent=False, or keep it in a plain attribute") from None
         assign(model, before)

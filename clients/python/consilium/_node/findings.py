@@ -19,9 +19,9 @@ class Finding(str):
         return Finding.of(str(self) % values, **self.parts | {"text": self.parts["text"] % values})
 
 
-def differs(text: str) -> Finding:
-    """The training or a metric will differ from the pooled one, whichever hospital's rows have shown that."""
-    return Finding.of(text, kind="differs", text=text)
+def differs(name: str, text: str) -> Finding:
+    """The training or a metric will differ from the pooled one. The node refuses the script unless fit's accept has that name."""
+    return Finding.of(text, kind="differs", name=name, text=text)
 
 
 def unverified(claim: str, reason: str) -> Finding:

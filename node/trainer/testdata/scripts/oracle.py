@@ -8,10 +8,9 @@ import plain, traits
 
 NOISE = 3e-6  # relative, on each gradient of a second pooled run, which shows how far rounding alone can take a result
 
-# Differences beyond rounding, as parts of how far the training has moved a tensor. One between the two may be warned of, and need not be.
+# Differences beyond rounding, as parts of how far the training has moved a tensor. One between the two may be refused, and need not be.
 MAX_UNWARNED, MAX_EQUAL = 3e-3, 1e-5
 
-CLAIM = "will differ from the pooled one"
 CLIPPED = "clipped to the study's bound"  # the warning of a gradient beyond the range, which any script can have if it diverges
 
 
@@ -72,10 +71,12 @@ def is_tie(epoch: int, pooled: Any) -> bool:
     return epoch != pooled["best_epoch"] and epoch in accuracies and accuracies[epoch] == accuracies.get(pooled["best_epoch"])
 
 
-def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: str, aucs: dict[str, float], votes: int) -> tuple[str, str]:
-    """The verdict, and its detail. said is all that the author was told, and result the file that the script has saved, or ""."""
+def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, refusal: str, result: str, aucs: dict[str, float],
+          votes: int) -> tuple[str, str]:
+    """The verdict, and its detail. said is all that the author was told, refusal has the script's known differences, and result is the
+    file that it has saved in spite of them, or ""."""
     def matching(key: str) -> list[str]:
-        return [name for name, pattern in traits.having(key, names).items() if re.search(pattern, said)]
+        return [name for name, pattern in traits.having(key, names).items() if re.search(pattern, refusal if key == "cause" else said)]
 
     script = traits.write(seed, names)
     try:
@@ -101,14 +102,13 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: 
     gap, where = largest_gap(torch.load(result), pooled, noisy, untrained)
     detail = f"{gap:.2g} in {where}"
     if gap <= MAX_UNWARNED:
-        is_claimed = any(CLAIM in line and not line.startswith("It could not be") for line in said.splitlines())
         # Adam can amplify rounding until its allowance covers a real difference.
         whole = largest_gap(torch.load(result), pooled, pooled, untrained)[0]
         is_founded = matching("cause") and (gap > MAX_EQUAL or whole > MAX_UNWARNED)
         detail += f", {whole:.2g} with rounding"
-        return "false alarm" if is_claimed and not is_founded else "equal", detail
+        return "equal" if not refusal else "refused" if is_founded else "false alarm", detail
     if matching("cause"):
-        return "warned", f"{matching('cause')[0]}: {detail}"
+        return "refused", f"{matching('cause')[0]}: {detail}"
     if CLIPPED in said:
         return "warned", f"clipped: {detail}"
     limits = traits.having("limit", names)
@@ -117,6 +117,8 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, result: 
         limits.pop("best accuracy", None)
     if not votes or chosen == pooled["best_epoch"]:
         limits.pop("counted metric", None)
+    if traits.IDLE not in said:
+        limits = {name: text for name, text in limits.items() if text != traits.MOVED}
     return ("excused", next(iter(limits))) if limits else ("silent", detail)
 
 

@@ -11,7 +11,8 @@ class History(dict[str, list[float]]):
 
 def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: Any, epochs: int, test: Any, step: Any = None,
         measure: Any = None, micro_batch: Optional[int] = None, max_grad_norm: Optional[float] = None, best: Optional[str] = None,
-        patience: Optional[int] = None, noise: float = 0, aucs: Optional[dict[str, float]] = None) -> History:
+        patience: Optional[int] = None, norm: Optional[str] = None, noise: float = 0,
+        aucs: Optional[dict[str, float]] = None) -> History:
     """noise imitates the rounding of the secure sum. aucs has the nodes' figure by epoch: it comes from groups of scores, which only
     they know, so best="auc" chooses by that."""
     def evaluate() -> dict[str, float]:
@@ -37,7 +38,7 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
         return copy.deepcopy(model.state_dict()), [p.detach().clone() for p in parameters]
 
     train_step = step or (lambda model, batch: loss(model(batch[0]), batch[1]))
-    evaluating = [module for module in model.modules() if not module.training]
+    evaluating = [module for module in model.modules() if not module.training or norm and isinstance(module, torch.nn.BatchNorm1d)]
     parameters = list({id(p): p for group in optimizer.param_groups for p in group["params"]}.values())
     best = best or ("loss" if patience else None)
     history, jitter = History(), torch.Generator().manual_seed(1)

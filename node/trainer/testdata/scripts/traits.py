@@ -2,9 +2,9 @@
 
 A trait is text for the holes of TEMPLATE, and may have these keys too:
 
-    cause    matches a warning that names what the trait does to the training
+    cause    matches the refusal that names what the trait does to the training
     refusal  matches the message with which consilium.fit may refuse it
-    limit    quotes the passage of docs/reference/fit.md by which it may differ without a warning
+    limit    quotes the passage of docs/reference/fit.md by which it may differ without a refusal
 """
 import random
 from typing import Any
@@ -57,6 +57,7 @@ torch.save(dict(tensors=found, history=dict(history), best_epoch=history.best_ep
 MEAN = r"not the weighted mean|loss is a mean"
 IDLE, MIXES, CHANGES = "got no gradient", "depends on the other patients", "changes weights"
 BUFFERS, COUNTS, OUTSIDE, SCHEDULE = "changes buffers", "depends on its earlier calls", "outside the model", "reads the scheduler"
+MOVED = "Weight decay and momentum also move parameters that the loss has not used in a step"
 FROZEN, SINGLE = "changes the frozen", "BatchNorm on a single example"
 TABLE, IMAGE, TOKENS = dict(input="numbers"), dict(input="image"), dict(input="tokens")
 BINARY, NUMBER = dict(target="event", outputs=1, ending="[:, 0]"), dict(target="value", outputs=1, ending="[:, 0]", has_classes=False)
@@ -121,7 +122,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "layer norm": wrapped("nn.LayerNorm(8)"), "prelu": wrapped("nn.PReLU()"),
         "tied": wrapped("nn.Sequential(nn.Linear(8, 8), nn.Tanh(), nn.Linear(8, 8))\nself.layer[2].weight = self.layer[0].weight"),
         "called twice": wrapped("nn.Sequential(*[nn.Linear(8, 8), nn.Tanh()] * 2)"),
-        "unused": dict(layer="self.spare = nn.Linear(8, 8)", cause=IDLE),
+        "unused": dict(layer="self.spare = nn.Linear(8, 8)", limit=MOVED),
         "frozen": wrapped("nn.Linear(8, 8).requires_grad_(False)"),
         "scalar": dict(layer="self.gain = nn.Parameter(torch.tensor(0.3))", apply="h = h * self.gain.exp()"),
         "weight_norm": wrapped("nn.utils.weight_norm(nn.Linear(8, 8))"),
@@ -132,7 +133,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "pruned": wrapped("nn.Linear(8, 8)\nimport torch.nn.utils.prune as prune\nprune.l1_unstructured(self.layer, 'weight', 0.4)"),
         "checkpoint": dict(layer="self.layer = nn.Linear(8, 8)",
                            apply="from torch.utils.checkpoint import checkpoint\nh = checkpoint(self.layer, h, use_reentrant=False)"),
-        "experts": dict(layer="self.experts = nn.ModuleList(nn.Linear(8, 8) for _ in range(4))", cause=IDLE,
+        "experts": dict(layer="self.experts = nn.ModuleList(nn.Linear(8, 8) for _ in range(4))", limit=MOVED,
                         apply="chosen, out = h[:, :4].argmax(1), torch.zeros_like(h)\nfor e in chosen.unique().tolist():\n"
                               "    out[chosen == e] = self.experts[e](h[chosen == e]).to(h.dtype)\nh = h + out"),
         "constant buffers": dict(layer="self.register_buffer('kept', torch.rand(8) > 0.2)\nself.register_buffer('order', torch.randperm(8))\n"
@@ -270,11 +271,12 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
                                metric="size=((s := model(x).reshape(len(x), -1)[:, 0].abs())[s > 0.1].mean(), (s > 0.1).sum())")},
     "micro_batch": {"at once": {}, "singly": dict(keywords=", micro_batch=1"), "in fours": dict(keywords=", micro_batch=4"),
                     "in parts": dict(keywords=", micro_batch=25")},
+    "norm": {"no norm": {}, "kept statistics": dict(keywords=", norm='eval'")},
     "type": {"float32": dict(to_model=""), "float64": dict(to_model=".double()", is_double=True)},
 }
 SLOT_OF = {name: slot for slot, traits in SLOTS.items() for name in traits}
 CHANCE = dict(sizes=0.7, labels=0.7, gaps=0.6, scanners=0.4, body=0.5, layer=0.5, loss=0.7, term=0.3, optimiser=0.7, decay=0.35, groups=0.3,
-              scheduler=0.4, clipping=0.25, loader=0.4, selection=0.25, micro_batch=0.25, type=0.06)
+              scheduler=0.4, clipping=0.25, loader=0.4, selection=0.25, micro_batch=0.25, norm=0.3, type=0.06)
 
 
 def draw(seed: int) -> list[str]:

@@ -1,0 +1,39 @@
+package study
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/protocol"
+)
+
+func TestApproversSeeWhatAScriptAcceptsAsARisk(t *testing.T) {
+	for _, accept := range []string{"", "accept = ['loss', 'rows']\n"} {
+		s, err := parsePrivateProgram("", "", accept+clippingProgram)
+		require.NoError(t, err)
+		plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
+		require.NoError(t, err)
+
+		var b Brief
+		s.briefPlan(plan, Members{Thresholds: protocol.Thresholds{Parties: 3}}, &b)
+		names := func(line string) bool { return strings.Contains(line, "accepts known faults (loss, rows)") }
+		if slices.ContainsFunc(b.condense(special), names) != (accept != "") {
+			t.Errorf("with %q, the risks are %q", accept, b.Possible())
+		}
+	}
+}
+
+func TestAPrivateStudyAcceptsNothingThatMixesPatients(t *testing.T) {
+	for keys, isRefused := range map[string]bool{
+		"accept = ['rows']\n": true,
+		"accept = ['metric']\nfaults = ['Test rows are scaled together. [metric] [mixes-patients]']\n": true,
+		"accept = ['metric']\nfaults = ['F1 is no mean. [metric]']\n":                                  false,
+	} {
+		_, err := parsePrivateProgram("", withEpsilon, keys+clippingProgram)
+		if (err != nil) != isRefused || isRefused && !strings.Contains(err.Error(), "a private study cannot accept") {
+			t.Errorf("%q: %v", keys, err)
+		}
+	}
+}
