@@ -54,8 +54,8 @@ class Lengths(unittest.TestCase):
 
 class Models(unittest.TestCase):
     def test_batch_norm_needs_a_choice(self):
-        for norm, layer, want in [(None, nn.BatchNorm1d(1), []), ("local", nn.BatchNorm1d(1), []),
-                                  ("eval", nn.BatchNorm1d(1, track_running_stats=False), ["norm"])]:
+        for norm, layer, want in [(None, nn.BatchNorm1d(1), []), ("local", nn.BatchNorm1d(1, track_running_stats=False), []),
+                                  ("eval", nn.BatchNorm1d(1, track_running_stats=False), ["norm", "batch"])]:
             (packed,), _ = run(lambda: consilium.fit(line(layer), DATA, test=DATA, norm=norm), [])
             self.assertEqual((packed["needs_norm"], names(packed)), (norm is None, want))
 
