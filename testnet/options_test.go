@@ -111,7 +111,7 @@ type TrainOptions struct {
 	LocalFrozen bool
 
 	// Trained, if set, gets the report as soon as the training has ended, with the error that has ended it. The comparison without
-	// privacy, the copies of alone=True and the program's trials follow. They can take minutes, and add to the report.
+	// privacy and the copies of alone=True follow. They can take minutes, and add to the report.
 	Trained func(*TrainReport, error)
 
 	Dropouts *int // how many hospitals may be offline at a time; nil: as many as the scheme tolerates

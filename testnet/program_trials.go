@@ -28,28 +28,30 @@ func (x *programTraining) refusalOf(b *trainer.Bundle) error {
 	return b.Refusal()
 }
 
-// audit tries the program on altered tables before the training, as `program check` does. It adds its findings to the plan, or refuses
-// the program.
-func (x *programTraining) audit(ctx context.Context) error {
+// audit tries the program on altered tables before the training, as `program check` does. It returns a copy of the plan with its
+// findings, or refuses the program.
+func (x *programTraining) audit(ctx context.Context) (*trainer.Plan, error) {
 	if x.isRepeat {
-		return nil
+		return x.plan, nil
 	}
 	limited, cancel := context.WithTimeout(ctx, x.Wait)
 	defer cancel()
 
 	hospitals, err := x.trialConfigs(limited)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	_ = trainer.Audit(limited, x.plan.Bundle, x.start, hospitals...) // it cannot fail for a bundle that was inspected
-	if ctx.Err() != nil {                                            // the findings would blame the program for the trials that were killed
-		return context.Cause(ctx)
+	plan := *x.plan
+	plan.Bundle = new(*plan.Bundle)
+	_ = trainer.Audit(limited, plan.Bundle, x.start, hospitals...) // it cannot fail for a bundle that was inspected
+	if ctx.Err() != nil {                                          // the findings would blame the program for the trials that were killed
+		return nil, context.Cause(ctx)
 	}
 
-	if err := cmp.Or(x.refusalOf(x.plan.Bundle), x.plan.CheckDifferences()); err != nil {
-		return &input.Error{Cause: err}
+	if err := cmp.Or(x.refusalOf(plan.Bundle), plan.CheckDifferences()); err != nil {
+		return nil, &input.Error{Cause: err}
 	}
-	return nil
+	return &plan, nil
 }
 
 // trialConfigs returns the hospitals' configurations for trials, which report their progress.

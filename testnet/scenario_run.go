@@ -52,9 +52,11 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 
 	x, isProgram := s.workload.(*programTraining)
 	if isProgram {
-		if err := x.audit(ctx); err != nil {
+		audited, err := x.audit(ctx)
+		if err != nil {
 			return nil, err
 		}
+		x.plan = audited
 	}
 	n, err := s.run(ctx, opt)
 	if n == nil {

@@ -243,11 +243,12 @@ func (e *experiment) Audit(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer e.Release(e.Study.Seed) // so that no run gets the plan with the findings
 
-	x := s.workload.(*programTraining)
-	err = x.audit(ctx)
-	return x.plan.Warnings(), err
+	plan, err := s.workload.(*programTraining).audit(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return plan.Warnings(), nil
 }
 
 // Release frees the tables and the temporary files of a seed.
