@@ -70,6 +70,7 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]
 				rig.WatchTraining(cfg, n.noteTraining)
 			}
 			cfg.Hooks = rounds.Hooks{BeforeRound: h.beforeRound, BeforePhase: h.beforePhase, Outgoing: h.outgoing, Round: h.wrapScheme}
+			cfg.Hooks.IsBarrier = true
 			return ctx
 		},
 	}

@@ -59,6 +59,8 @@ type Config struct {
 type Hooks struct {
 	// BeforeRound is called before a round begins.
 	BeforeRound func(ctx context.Context, round uint64) error
+	// IsBarrier says that BeforeRound waits for the hospitals that return: see InLockstep in package pacing.
+	IsBarrier bool
 	// BeforePhase is called when the first message of a phase is about to be saved and sent. It may block. An error stops the
 	// study here at once, as a crash does.
 	BeforePhase func(ctx context.Context, round uint64, phase protocol.Phase) error

@@ -110,6 +110,7 @@ func (n *Node) open() (err error) {
 	n.bulk = bulk.New(h, n.parts, n.admits)
 
 	n.pacer = pacing.New(h.Self, h.Parties(), n.study.Tick)
+	n.pacer.InLockstep = n.cfg.Hooks.IsBarrier
 	n.booted = time.Now()
 
 	size := h.Parties() + 1

@@ -13,6 +13,10 @@ import (
 
 // Pacer is one hospital's knowledge of who is worth waiting for. It is lost at a restart, and is not safe for concurrent use.
 type Pacer struct {
+	// InLockstep says that a barrier holds each round until returning hospitals have caught up. Their first round then awaits them,
+	// and does not depend on how soon they are heard.
+	InLockstep bool
+
 	self   protocol.Party
 	others []protocol.Party
 	tick   time.Duration
@@ -86,6 +90,9 @@ func (p *Pacer) Ticked(offline protocol.Set) protocol.Ticked {
 	for _, party := range p.others {
 		if offline.Has(party) { // a crash before its deal is no reason not to await it after its return
 			p.presence[party].forgive()
+			if p.InLockstep && p.HasHeard(party) {
+				p.presence[party].last = max(p.presence[party].last, round)
+			}
 		} else if p.presence[party].sitsOut == round+1 {
 			e.SittingOut.Add(party)
 		}

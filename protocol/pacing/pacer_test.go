@@ -45,6 +45,23 @@ func TestPresence(t *testing.T) {
 	}
 }
 
+func TestInLockstepAReturningHospitalIsAwaitedBeforeItIsHeard(t *testing.T) {
+	for _, inLockstep := range []bool{false, true} {
+		p := New(1, 2, time.Second)
+		p.InLockstep = inLockstep
+		awaits := func(round uint64, offline ...protocol.Party) bool {
+			p.Enter(Round{Description: protocol.Description{Round: round}}, 0)
+			return !p.Ticked(protocol.NewSet(offline...)).Absent.Has(2)
+		}
+		p.Observe(protocol.Message{From: 2, Round: 2, Slot: protocol.Slot{Phase: protocol.Commit}})
+
+		// It is offline in round 3, and then connected but silent.
+		if got, want := []bool{awaits(3, 2), awaits(4), awaits(5)}, []bool{false, inLockstep, false}; !slices.Equal(got, want) {
+			t.Errorf("in lockstep: %v. Rounds 3 to 5 await it: %v, want %v", inLockstep, got, want)
+		}
+	}
+}
+
 func TestBackOffsMeet(t *testing.T) {
 	granted := func(from uint64) (rounds []uint64) {
 		var b backOff

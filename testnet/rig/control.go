@@ -77,6 +77,7 @@ func (c *Control) Direct(ctx context.Context, o *node.Options, cfg *rounds.Confi
 
 	ctx = c.followOrders(ctx)
 	cfg.Linger = Linger
+	cfg.Hooks.IsBarrier = true
 	cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
 		return c.waitForPermission(ctx, Message{At: &Position{Round: round}})
 	}
