@@ -157,6 +157,19 @@ class Client(unittest.TestCase):
         self.assertEqual(done.stderr, "")
         self.assertRegex(done.stdout, r"(?s)FUNCTIONS.* load\(model.* patients\(\).* run\(model")
 
+    @unittest.skipUnless(importlib.util.find_spec("numpy"), "training needs numpy")
+    def test_a_rank_ends_if_its_node_has_died_before_the_import(self) -> None:
+        code = "import signal, sys; sys.stdin.read(); import consilium; signal.pause()"
+        environment = {**os.environ, "PYTHONPATH": os.path.dirname(__file__) or ".", "CONSILIUM_PROGRAM": "1", "LOCAL_RANK": "0"}
+        node, output = os.pipe()
+        with subprocess.Popen([sys.executable, "-c", code], stdin=subprocess.PIPE, stdout=output, stderr=subprocess.PIPE, env=environment) as rank:
+            os.close(output)
+            os.close(node)
+            try:
+                self.assertEqual((rank.communicate(timeout=300)[1], rank.returncode), (b"", 1))
+            finally:
+                rank.kill()
+
     def test_the_reference_is_current(self) -> None:
         self.assertEqual(reference.PAGE.read_text("utf-8"), reference.page(), "run python3 reference.py")
 

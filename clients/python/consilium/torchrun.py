@@ -3,7 +3,7 @@
 They communicate through gloo even on GPUs, since whatever they exchange passes through the host's memory on its way to the node.
 Without torchrun there is one rank, and torch is not imported.
 """
-import datetime, functools, os, threading, time
+import datetime, functools, os, select, threading
 from collections.abc import Callable
 from typing import TYPE_CHECKING, Any, TypeVar
 
@@ -22,18 +22,23 @@ def _group() -> tuple[Any, Any]:
     """torch.distributed, and a group of all ranks. It has no practical timeout, because a study may pause for days."""
     import torch.distributed as distributed
     timeout = datetime.timedelta(days=365)
-    threading.Thread(target=_exit_with, args=(os.getppid(),), daemon=True).start()
-
     if not distributed.is_initialized():
         distributed.init_process_group("gloo", timeout=timeout)
     return distributed, distributed.new_group(backend="gloo", timeout=timeout)
 
 
-def _exit_with(launcher: int) -> None:
-    """torchrun starts each rank in a session of its own, which the node's signal to the launcher does not reach."""
-    while os.getppid() == launcher:
-        time.sleep(1)
-    os._exit(1)
+def exit_with_launcher(output: int) -> None:
+    """torchrun starts each rank in a session of its own, which the node's signal to the launcher does not reach. The launcher may have
+    died before this library was imported, so a rank also ends once nobody reads the descriptor output."""
+    def watch(launcher: int) -> None:
+        hangup = select.poll()
+        hangup.register(output, select.POLLERR | select.POLLHUP)
+        while os.getppid() == launcher and not hangup.poll(1000):
+            pass
+        os._exit(1)
+
+    if "LOCAL_RANK" in os.environ:
+        threading.Thread(target=watch, args=(os.getppid(),), daemon=True).start()
 
 
 def from_first(read: Callable[[], T]) -> T:

@@ -19,6 +19,7 @@ def connect() -> tuple[BinaryIO, BinaryIO]:
     if isinstance(sys.stdout, io.TextIOWrapper):  # a program is often killed, and what it has buffered would be lost
         sys.stdout.reconfigure(line_buffering=True)
 
+    torchrun.exit_with_launcher(channel[1].fileno())
     seeds.seed_from_launch()
     transformers.watch()
     lookups.watch()
