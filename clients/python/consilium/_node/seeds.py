@@ -22,8 +22,7 @@ def seed_from_launch() -> None:
     if PINNED:
         default_rng = np.random.default_rng
         setattr(np.random, "default_rng", lambda seed=None: _pinned_generator() if seed is None else default_rng(seed))
-        for name in "permutation", "shuffle":
-            _reseed_after(np.random, name, itertools.count(1))
+        _pin_global_draws()
     if module := sys.modules.get("torch"):
         _prepare_trial(module)
 
@@ -101,6 +100,19 @@ def _pin_draws(module: Any, owner: Any, name: str) -> None:
             module.set_rng_state(state)
 
     setattr(owner, name, draw)
+
+
+def _pin_global_draws() -> None:
+    """Seeds each call of the functions that draw from NumPy's global generator."""
+    draws: Counter[tuple[int, ...]] = Counter()
+    generator = np.random.RandomState()
+
+    def draw(name: str, *args: Any, **kwargs: Any) -> Any:
+        generator.seed(_count_draw(draws))
+        return getattr(generator, name)(*args, **kwargs)
+
+    for name in set(np.random.__all__) & set(vars(np.random.RandomState)) - {"seed", "get_state", "set_state"}:
+        setattr(np.random, name, functools.partial(draw, name))
 
 
 def _count_draw(draws: Counter[tuple[int, ...]]) -> tuple[int, ...]:

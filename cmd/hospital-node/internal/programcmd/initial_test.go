@@ -38,6 +38,7 @@ func TestProgramCheckKeepsAFoldersPatientsOutOfThePack(t *testing.T) {
 		"an unseeded split":   {"labs.csv", "g = np.random.default_rng(); g.permutation(np.unique(x))", "g.normal(size=2)", ""},
 		"unseeded noise":      {"labs.csv", "g = np.random.default_rng(); g.normal(np.unique(x))", "g.normal(size=2)", ""},
 		"noise for each row":  {"labs.csv", "g = np.random.default_rng(); [g.normal() for _ in np.unique(x)]", "g.normal(size=2)", ""},
+		"two generators":      {"labs.csv", "np.random.normal(np.unique(x))", "np.random.normal(np.random.default_rng().random(2))", ""},
 		"no way to pin it":    {"labs.csv", "", "x[np.random.RandomState().choice(40, 9)] / 7", "Warning: The untrained model came out"},
 		"a failing trial":     {"labs.csv", "assert len(np.unique(x[:, 0])) == 40", "x[:4]", "has a run of values"},
 		"nothing to vary":     {"labs.own", "", "np.ones(2)", "goes to all members unchecked"},
@@ -78,9 +79,11 @@ func TestProgramCheckKeepsATablesPatientsOutOfThePack(t *testing.T) {
 	}
 
 	for model, want := range map[string]string{
-		"np.random.default_rng().normal(size=20_000)": "",
-		"np.random.default_rng().choice(x, 9)":        "error: the untrained model depends on the patients in the table",
-		"np.random.default_rng().choice(x, 10_000)":   "error: the untrained model depends on the patients in the table",
+		"np.random.default_rng().normal(size=20_000)":      "",
+		"np.random.default_rng().choice(x, 9)":             "error: the untrained model depends on the patients in the table",
+		"np.random.default_rng().choice(x, 10_000)":        "error: the untrained model depends on the patients in the table",
+		"np.random.choice(x[:, 0], 9)":                     "error: the untrained model depends on the patients in the table",
+		"[np.random.permutation(x), np.random.rand(9)][1]": "",
 		"x[0]": "error: the untrained model depends on the patients in the table",
 	} {
 		t.Chdir(t.TempDir())
