@@ -45,6 +45,9 @@ func (l *Loop) describeBest() string {
 		extreme = "least"
 	}
 	text := fmt.Sprintf("\nKept: the epoch with the %s joint test %s.", extreme, rule.Metric)
+	if l.FineAUC {
+		text += " That is an estimate, so an epoch of nearly the same AUC may win."
+	}
 	if l.Patience > 0 {
 		text += fmt.Sprintf(" The training stops after %s without a better one.", words.Count(l.Patience, "epoch"))
 	}

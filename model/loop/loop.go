@@ -24,7 +24,9 @@ type Loop struct {
 	// Best and Patience are the defaults of the study's keys of these names. Patience counts epochs.
 	Best     string `toml:"best,omitempty" json:"best"`
 	Patience int    `toml:"patience,omitzero" json:"patience"`
-	// BreaksTies lets the lower test loss decide between equal AUCs, which have two decimals. The node sets it when it packs the script.
+	// FineAUC gives a joint AUC four decimals in place of two. The node sets it when it packs a script that chooses by an AUC.
+	FineAUC bool `toml:"fine_auc,omitempty" json:"-"`
+	// BreaksTies, which the packs of release 0.17.0 have instead, lets the lower test loss decide between equal AUCs.
 	BreaksTies bool `toml:"breaks_ties,omitempty" json:"-"`
 
 	// Classes is a digest of the numbers that a Dataset such as ImageFolder has given its classes, on which all hospitals must agree.

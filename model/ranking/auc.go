@@ -11,9 +11,11 @@ import (
 //
 // The AUC and its bounds enter replicated states, so products are rounded explicitly where a processor could fuse them with a sum.
 
-// AUC is the area under the ROC curve of all hospitals' patients. All figures have two decimals.
+// AUC is the area under the ROC curve of all hospitals' patients. All figures but Fine have two decimals.
 type AUC struct {
 	Estimate float64
+	// Fine is the estimate with four decimals. Similar models have a similar error, so it serves to compare them.
+	Fine float64
 	// Low and High contain the AUC of the pooled patients.
 	Low, High float64
 	// ConfLow and ConfHigh are a 95 % confidence interval, which allows for sampling and for the grouping. Both are 0 if Dependent is set.
@@ -38,6 +40,7 @@ func AUCOf(lots []float64) (AUC, bool) {
 	// The bounds are rounded outwards. slack keeps a rounding error from moving them by a whole hundredth.
 	const slack, z95 = 1e-9, 1.959963984540054
 	a := AUC{Estimate: twoDecimals(estimate), Low: math.Floor(float64(100*least)+slack) / 100, High: math.Ceil(float64(100*most)-slack) / 100}
+	a.Fine = math.Round(1e4*estimate) / 1e4
 
 	if a.Dependent = lots[lotReleased] == 0 && lots[lotDependent] > 0; a.Dependent {
 		return a, true

@@ -7,11 +7,18 @@ import (
 	"consilium/model/curve"
 )
 
-// A joint AUC has two decimals, so a model that learns slowly has the same one in many epochs, and patience would end its training.
+// A joint AUC has two decimals, so a model that learns slowly has the same one in many epochs, and patience would end its training. A
+// new pack therefore has four. The packs of release 0.17.0 let the loss decide, and earlier ones only get a warning.
+
+func (b *Bundle) choosesByAUC(rule curve.Rule) bool {
+	return slices.Contains(b.AUCMetrics(), slices.Index(b.Metrics, rule.Metric))
+}
+
+func (b *Bundle) hasFineAUC() bool { return b.Loop != nil && b.Loop.FineAUC }
 
 // canBreakTies reports whether a rule chooses by a joint AUC, and there is a loss beside that.
 func (b *Bundle) canBreakTies(rule curve.Rule) bool {
-	return slices.Contains(b.AUCMetrics(), slices.Index(b.Metrics, rule.Metric)) && slices.Contains(b.Metrics, metricLoss)
+	return b.choosesByAUC(rule) && slices.Contains(b.Metrics, metricLoss)
 }
 
 func (p *Plan) breaksTies() bool { return p.Loop != nil && p.Loop.BreaksTies && p.canBreakTies(p.Rule) }
@@ -35,7 +42,7 @@ func (p *Plan) withTieBroken(value float64, point curve.Point) float64 {
 
 // describeTiedStop warns of a training that has stopped on equal AUCs, although its loss was still falling.
 func (p *Plan) describeTiedStop(r curve.Report) []string {
-	if r.End != curve.Early || p.breaksTies() || !p.canBreakTies(p.Rule) {
+	if r.End != curve.Early || p.hasFineAUC() || p.breaksTies() || !p.canBreakTies(p.Rule) {
 		return nil
 	}
 

@@ -28,6 +28,25 @@ func TestTheLossDecidesBetweenEqualAUCs(t *testing.T) {
 	}
 }
 
+// The AUC rises by less than a hundredth until round 5, while the loss is least in round 1.
+func TestTheThirdDecimalOfAnAUCChoosesTheEpoch(t *testing.T) {
+	hospitals := scriptedHospitals{isScored: true, loss: func(round int) float64 { return math.Abs(float64(round) - 1) }}
+	hospitals.score = func(round, i int) float64 {
+		return float64(i%50)/50 + float64(i/50)*(0.3-0.001*math.Abs(float64(round)-5))
+	}
+	l := sgdLoop(20, 100, 1)
+	l.FineAUC = true
+	b := scriptBundle(t, l, "loss", "auc")
+	b.Scores = true
+
+	p, final := hospitals.train(t, Plan{Bundle: b, Rule: curve.Rule{Metric: "auc", Patience: 3, ForAll: true, Fullest: true}})
+	r, err := p.Report(final)
+	require.NoError(t, err)
+	if r.Chosen != 5 || r.Round() != 8 {
+		t.Errorf("round %d of %d is kept, want 5 of 8:\n%s", r.Chosen, r.Round(), r.Text())
+	}
+}
+
 func TestNoLossOutweighsAHundredthOfAUC(t *testing.T) {
 	p := &Plan{Bundle: &Bundle{Metrics: []string{"loss", "auc"}, Scores: true, Loop: &loop.Loop{BreaksTies: true}}}
 	figure := func(auc, loss float64) float64 {
@@ -42,7 +61,7 @@ func TestNoLossOutweighsAHundredthOfAUC(t *testing.T) {
 	}
 }
 
-func TestOnlyANewPackThatChoosesByAnAUCBreaksTies(t *testing.T) {
+func TestOnlyANewPackThatChoosesByAnAUCHasFourDecimals(t *testing.T) {
 	for name, c := range map[string]struct {
 		bundle Bundle
 		best   string
@@ -52,12 +71,16 @@ func TestOnlyANewPackThatChoosesByAnAUCBreaksTies(t *testing.T) {
 		"another metric":     {best: "loss"},
 		"no metric":          {},
 		"a pack of 0.16.0":   {best: "auc", bundle: Bundle{Untrained: "00", Loop: &loop.Loop{}}},
-		"a pack that has it": {best: "auc", bundle: Bundle{Untrained: "00", Loop: &loop.Loop{BreaksTies: true}}, want: true},
+		"a pack of 0.17.0":   {best: "auc", bundle: Bundle{Untrained: "00", Loop: &loop.Loop{BreaksTies: true}}},
+		"a pack that has it": {best: "auc", bundle: Bundle{Untrained: "00", Loop: &loop.Loop{FineAUC: true}}, want: true},
 	} {
 		c.bundle.Metrics, c.bundle.Scores = []string{"loss", "auc"}, true
 		c.bundle.takeLoop(&loop.Loop{Best: c.best})
-		if got := strings.Contains(string(c.bundle.Encode()), "breaks_ties"); got != c.want {
+		if got := strings.Contains(string(c.bundle.Encode()), "fine_auc"); got != c.want {
 			t.Errorf("%s: the pack has the key: %v, want %v", name, got, c.want)
+		}
+		if c.bundle.Loop.BreaksTies != (name == "a pack of 0.17.0") {
+			t.Errorf("%s: breaks_ties has become %v", name, c.bundle.Loop.BreaksTies)
 		}
 		if !c.bundle.Loop.HasStepsOf(&loop.Loop{Best: c.best}) {
 			t.Errorf("%s: the script no longer has the steps of its pack", name)

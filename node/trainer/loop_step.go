@@ -56,7 +56,7 @@ func (p *Plan) jointClipFactor(s, next state, sum protocol.Vector) float64 {
 
 	squares := 0.0
 	room := make([]float64, batchSize)
-	for _, t := range p.Tensors {
+	for _, t := range p.summedTensors(s) {
 		mean := overDenominator(next, t, exactMean(t, sum, p.fixedPointUnit(s, next, t)))
 		for at := 0; p.hasOwnGradient(t) && at < t.Size(); at += batchSize {
 			batch := room[:min(batchSize, t.Size()-at)]

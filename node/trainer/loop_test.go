@@ -37,7 +37,9 @@ type scriptedHospitals struct {
 	gradient func(hospital, i int, weight float64) float64 // nil: −1, so that a weight adds up the rates
 	loss     func(round int) float64
 	isAbsent func(step int) bool // of the fourth
-	isScored bool                // the second metric is an AUC, which never changes
+	isScored bool                // the second metric is an AUC, which never changes without score
+	// score is the log-odds of test example i, of 100, of which the last 50 have the event.
+	score func(round, i int) float64
 }
 
 // train returns the final state.
@@ -84,6 +86,9 @@ func (h scriptedHospitals) update(s state, hospital int) *update {
 	}
 	if e := s.pendingEvaluation(); e != nil {
 		u.metrics[0] = h.loss(e.Round)
+		for i := 0; h.score != nil && i < len(u.scores); i++ {
+			u.scores[i] = h.score(e.Round, i)
+		}
 	}
 	return u
 }

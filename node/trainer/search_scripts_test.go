@@ -75,6 +75,7 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"rate of zero,cosine,patience", "equal"},
 		{"patient auc", "equal"},
 		{"squares,float64", "equal"},
+		{"raw outcome", "equal"},
 		{"lazy", "refused"},
 		{"ema within", "refused"},
 		{"batch norm,singly", "refused"},

@@ -28,7 +28,7 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
     def merit(epoch: int, metrics: dict[str, float]) -> Optional[tuple[float, ...]]:
         """Larger is better. It is None if the epoch has nothing to be chosen by."""
         if best == "auc":
-            return (aucs[str(epoch)], -metrics["loss"]) if aucs and str(epoch) in aucs else None
+            return (aucs[str(epoch)],) if aucs and str(epoch) in aucs else None
         if best:
             return (-metrics[best.split()[-1]] if best == "loss" or best.startswith("least") else metrics[best.split()[-1]],)
         return None

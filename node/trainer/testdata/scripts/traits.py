@@ -180,7 +180,7 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "batch's weight": loss("lambda out, y: F.binary_cross_entropy_with_logits(out, y, pos_weight=(1 - y).sum() / y.sum().clamp(min=1))",
                                FLOAT, cause=MEAN),
         "squares": loss("nn.MSELoss()", NUMBER), "huber": loss("nn.SmoothL1Loss()", NUMBER),
-        "raw outcome": loss("nn.MSELoss()", dict(NUMBER, to_target=".mul(300).add(2000)"), slower=3000, cause="range|clipped"),
+        "raw outcome": loss("nn.MSELoss()", dict(NUMBER, to_target=".mul(300).add(2000)"), slower=3000),
         "root": loss("lambda out, y: F.mse_loss(out, y).sqrt()", NUMBER, cause=MEAN),
         "learnt variance": loss("noise = nn.Parameter(torch.zeros(()))\ncriterion = lambda out, y: F.mse_loss(out, y) / noise.exp() + noise",
                                 NUMBER, extra=" + [noise]", saved=", noise=noise"),
