@@ -35,8 +35,7 @@ func DraftOptions(questions []string) table.Options {
 	call, _ := nnetcall.Only(questions)
 	options.WithoutRanges = call.IsTrue("adaptive")
 	options.ListsCodes = call.IsTrue("adaptive") || call.IsTrue("tolerant")
-	options.Training = TrainingOf(questions, nil)
-	options.Events = EventsOf(questions)
+	SetQuestions(&options, questions, nil)
 	return options
 }
 

@@ -29,6 +29,13 @@ func TrainingOf(questions, used []string) *table.Training {
 	return training
 }
 
+// SetQuestions tells a reader what it needs to know of some questions to judge a table. used is as for [TrainingOf].
+func SetQuestions(options *table.Options, questions, used []string) {
+	options.Training = TrainingOf(questions, used)
+	options.HasStatistics = len(questions) > 0 && options.Training == nil
+	options.Events = EventsOf(questions)
+}
+
 // EventsOf returns the left sides of some questions' formulas, without Surv() and the like.
 func EventsOf(questions []string) (events []string) {
 	var visit func(e formula.Expr)

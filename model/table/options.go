@@ -43,6 +43,8 @@ type Options struct {
 
 	// Training is set if all questions are networks. The reader then settles some findings that a person would have to decide.
 	Training *Training
+	// HasStatistics is set if a question is no network. Its standard errors then assume that each row is another patient.
+	HasStatistics bool
 	// Events has the outcomes of all questions, as expressions.
 	Events []string
 	// Tolerance is set for a network with tolerant = TRUE or adaptive = TRUE. Unlike Training, it changes values.

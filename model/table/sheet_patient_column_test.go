@@ -152,3 +152,29 @@ func TestIdentifier(t *testing.T) {
 		t.Errorf("%s", encoded)
 	}
 }
+
+func TestAStatisticalQuestionAsksAboutRepeatedPatients(t *testing.T) {
+	for name, c := range map[string]struct {
+		rows, further       int
+		dictionary, mapping string
+		options             Options
+		asks                bool
+	}{
+		"a tenth":               {100, 10, "", "", Options{AsksDoubts: true, HasStatistics: true}, true},
+		"four rows":             {100, 4, "", "", Options{AsksDoubts: true, HasStatistics: true}, false},
+		"one in a hundred":      {1000, 10, "", "", Options{AsksDoubts: true, HasStatistics: true}, false},
+		"decided":               {100, 10, "", "row = 'all'", Options{AsksDoubts: true, HasStatistics: true}, false},
+		"with an identifier":    {100, 10, "\nmrn = { identifier = true }", "", Options{AsksDoubts: true, HasStatistics: true}, false},
+		"a training":            {100, 10, "", "", Options{AsksDoubts: true}, false},
+		"a study that is begun": {100, 10, "", "", Options{HasStatistics: true}, false},
+	} {
+		text := invent("mrn,crp", c.rows, func(i int) string { return fmt.Sprint(i%(c.rows-c.further), ",", i%97) })
+		d, m := parse(t, crpOnly+c.dictionary, c.mapping)
+		m.Options = c.options
+		_, report, err := Read([]byte(text), m, d)
+		require.NoError(t, err)
+		if asks := strings.Contains(fmt.Sprint(report.Err()), "which row counts?"); asks != c.asks {
+			t.Errorf("%s: asks = %v, want %v: %s", name, asks, c.asks, report.Text(false))
+		}
+	}
+}

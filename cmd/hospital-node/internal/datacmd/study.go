@@ -83,8 +83,7 @@ func describeForStudy(ctx context.Context, a *cli.App, f *dataDescribeFlags) (*d
 	if task := s.ModelTask(); task != nil {
 		m = task.Mapping(m)
 	}
-	m.Options.Training = outcome.TrainingOf(study.QuestionsInOrder(s.Analysis), used)
-	m.Options.Events = outcome.EventsOf(study.QuestionsInOrder(s.Analysis))
+	outcome.SetQuestions(&m.Options, study.QuestionsInOrder(s.Analysis), used)
 	m.Options.AsksDoubts = true
 	draft, err := table.Describe(ctx, m, d)
 	if err != nil {
