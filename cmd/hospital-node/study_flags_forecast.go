@@ -23,6 +23,7 @@ import (
 // verdict is a forecast, with what the person should know about the reading of the tables.
 type verdict struct {
 	forecast *rehearsal.Forecast // nil if there is none
+	stop     error               // the decisions that the hospitals' own tables need before the rehearsal, or nil
 	warnings []string
 	remarks  []string
 	consent  string // the warning that partners would have to consent to merged stages, which is printed last; or ""
@@ -53,6 +54,9 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 			advice = " `hospital-node data describe` drafts a dictionary that you can mend, and then name with --dictionary."
 		}
 		v.warnings = []string{fmt.Sprintf("%s would refuse this study: %v.%s", nodes, v.forecast.Refusal, advice)}
+		if len(d.tables) > 1 && v.forecast.Stops { // the parts of a single table have no table.toml of their own
+			v.stop = cli.BadInput(fmt.Errorf("%s\nA rehearsal takes a table.toml in place of a table, if it also has file = \"…\"", v.warnings[0]))
+		}
 	} else if losses := d.findLosses(proposed, v.forecast); losses != nil {
 		v.remarks = []string{fmt.Sprintf("%s would do without %s.", nodes, words.And(losses))}
 	}

@@ -150,6 +150,34 @@ func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
 	}
 }
 
+func TestARehearsalStopsForTheDecisionsOfRealNodes(t *testing.T) {
+	export := func(seed uint64, factor float64, code int, stage string) string {
+		random := rand.New(rand.NewPCG(seed, 1))
+		text := "weight,smoker,stage,died\n"
+		for row := range 300 {
+			text += fmt.Sprintf("%.1f,%d,%s,%d\n", factor*(78+14*random.NormFloat64()), code+random.IntN(2), []string{"I", "II", stage}[row%3],
+				random.IntN(2))
+		}
+		return text
+	}
+	for third, want := range map[string]string{
+		export(3, 1.3, 0, "II"): "<nil>",
+		export(3, 1, 1, "II"):   "another coding",
+		export(3, 1, 0, "IV"):   `"IV" in 100 rows is not a level`,
+		export(3, 2.2, 0, "II"): `confirm.weight = ["unit"]`,
+	} {
+		for _, mode := range []string{"", " --exact"} {
+			d, printed := prepareDemo(t, writeTables(t, export(1, 1, 0, "II"), export(2, 1, 0, "II"), third)+"--outcome died"+mode)
+			if d.resolved != nil {
+				printed = fmt.Sprint(d.foretell(t.Context()).stop)
+			}
+			if !strings.Contains(printed, want) {
+				t.Errorf("with%s, want %q in:\n%s", mode, want, printed)
+			}
+		}
+	}
+}
+
 // The first of these hospitals happens to have 30 patients, and hardly an event.
 func TestNoRefusalIsForetoldWhileAMadeUpHospitalCouldPropose(t *testing.T) {
 	d, printed := prepareDemo(t, "../../examples/dropouts/patients.csv --outcome readmitted --exact --hospitals 8 --split readmitted:0.3")

@@ -41,6 +41,26 @@ func (o *loader) doubtNumbers(t *target, values []float64) {
 	o.doubtCodes(t, used)
 	if t.variable != nil {
 		o.doubtUnit(t, values)
+		o.doubtOneOrTwo(t, values)
+	}
+}
+
+// isCodedAs reports whether two codes are common, and any other number is stray.
+func isCodedAs(values []float64, first, second float64) bool {
+	rowsOf := func(code float64) int { return CountValues(values, func(x float64) bool { return x == code }) }
+	a, b := rowsOf(first), rowsOf(second)
+	return min(a, b) >= minSharers && len(values)-CountValues(values, math.IsNaN)-a-b < minSharers
+}
+
+// doubtOneOrTwo asks about a column of 1 and 2 that is 0 and 1 in another table. Their draft has pooled them as a number.
+func (o *loader) doubtOneOrTwo(t *target, values []float64) {
+	if t.variable.isZeroOrOne && isCodedAs(values, 1, 2) && !slices.Contains(values, 0) && !slices.Contains(o.mapping.confirmed(t.name), "2") {
+		o.doubt(Finding{
+			Variable: t.name,
+			Message:  "is 1 or 2, but 0 or 1 in another table, so this table may have another coding",
+			Hint: fmt.Sprintf("say in table.toml what they mean: %s. If they are counts, write %s",
+				o.mapping.recodeLine(t.name, []string{"1", "2"}, "…"), o.mapping.confirmLine(t.name, "2")),
+		})
 	}
 }
 

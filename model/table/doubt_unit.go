@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -15,6 +16,7 @@ import (
 const (
 	maxMedianRatio = 5 // between a hospital's median and the magnitude
 	maxBulkRatio   = 3 // between the magnitude and the nearer end of nine in ten values, which spares a skewed marker
+	minNearbyRatio = 2 // between a hospital's median and the typical one of a rehearsal, as between pounds and kilograms
 	maxSpread      = 7 // between the ninth and the first decile; beyond it, real hospitals' medians differ as much as units do
 )
 
@@ -37,32 +39,39 @@ func areFewWhole(sizes []float64, most int) bool {
 	return len(distinct) <= most && !slices.ContainsFunc(distinct, func(x float64) bool { return x != math.Trunc(x) })
 }
 
-// draftMagnitude returns the nearest of …, 0.3, 1, 3, 10, … to the median of the tables' medians, or 0 if the draft needs or has none.
-func (d *drafter) draftMagnitude(v *Variable, opened []*loader) float64 {
+// bulk has the first, fifth and ninth decile of a number's sizes.
+type bulk struct{ low, median, high float64 }
+
+// draftMagnitude sets the nearest of …, 0.3, 1, 3, 10, … to the median of the tables' medians, unless the draft needs or has none.
+func (d *drafter) draftMagnitude(v *Variable, opened []*loader) {
 	if v.IsNumbering() || !d.options.ListsCodes && len(opened) < 2 {
-		return 0
+		return
 	}
 
-	var medians []float64
+	var bulks []bulk
 	for _, o := range opened {
-		if median := o.tellingMedian(o.byName[v.Name].plain); median > 0 {
-			medians = append(medians, median)
+		if b := o.tellingBulk(o.byName[v.Name].plain); b.median > 0 {
+			bulks = append(bulks, b)
 		}
 	}
-	if 2*len(medians) <= len(opened) {
-		return 0
+	if 2*len(bulks) <= len(opened) {
+		return
 	}
 
-	slices.Sort(medians)
-	halves := int(math.Round(2 * math.Log10(medians[len(medians)/2])))
-	return tidy(math.Pow10(halves>>1) * float64(1+2*(halves&1)))
+	slices.SortFunc(bulks, func(a, b bulk) int { return cmp.Compare(a.median, b.median) })
+	typical := bulks[len(bulks)/2]
+	halves := int(math.Round(2 * math.Log10(typical.median)))
+	v.Magnitude = tidy(math.Pow10(halves>>1) * float64(1+2*(halves&1)))
+	if len(opened) > 1 {
+		v.typical = typical
+	}
 }
 
-// tellingMedian returns the median size of a column's measurements, or 0 if it says little about other hospitals: the column is absent,
-// few patients have a value, or the values are codes or skewed.
-func (o *loader) tellingMedian(in *input) float64 {
+// tellingBulk returns the bulk of a column's measurements, or zeros if it says little about other hospitals: the column is absent, few
+// patients have a value, or the values are codes or skewed.
+func (o *loader) tellingBulk(in *input) bulk {
 	if in == nil || !isNotable(len(in.values)-CountValues(in.values, math.IsNaN), len(in.values)) {
-		return 0
+		return bulk{}
 	}
 
 	patients := map[uint64]bool{}
@@ -73,14 +82,14 @@ func (o *loader) tellingMedian(in *input) float64 {
 	}
 	sizes := sizesOf(in.values)
 	if len(patients) < minPrivateSharers || areFewWhole(sizes, maxNumberedCodes) {
-		return 0
+		return bulk{}
 	}
 
 	low, median, high := bulkOf(sizes)
 	if high > maxSpread*low {
-		return 0
+		return bulk{}
 	}
-	return median
+	return bulk{low, median, high}
 }
 
 // bulkOf returns the first, fifth and ninth decile of some sorted sizes.
@@ -130,11 +139,15 @@ func (t *target) describeOtherScale(sizes []float64) string {
 	isFiner := func(x float64) bool { return math.Abs(math.Remainder(x, v.Step)) > v.Step/100 }
 	isAtBottom := v.Range[0] >= 0 && 50*high < v.Range[1]
 
-	switch m := v.Magnitude; {
+	switch m, other := v.Magnitude, v.typical; {
 	case m > 0 && median > maxMedianRatio*m && low > maxBulkRatio*m:
 		return "its values are far above the dictionary's magnitude of " + plainNumber(m)
 	case m > 0 && maxMedianRatio*median < m && maxBulkRatio*high < m && !areFewWhole(sizes, maxDraftedLevels):
 		return "its values are far below the dictionary's magnitude of " + plainNumber(m)
+	case other.median > 0 && n >= minToJudge && !areFewWhole(sizes, maxDraftedLevels) &&
+		(median > minNearbyRatio*other.median && low > other.high || minNearbyRatio*median < other.median && high < other.low):
+		return fmt.Sprintf("its values are about %s times those of the other tables, and hardly overlap with them",
+			words.Significant(median/other.median, 2))
 	case isAtBottom && median < 10*v.Step && 2*CountValues(sizes, isFiner) > n:
 		return "its values lie at the very bottom of the range, and are finer than the step of " + plainNumber(v.Step)
 	}

@@ -43,7 +43,11 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 		}
 	}
 
-	v.Magnitude = d.draftMagnitude(v, opened)
+	d.draftMagnitude(v, opened)
+	v.isZeroOrOne = slices.ContainsFunc(opened, func(o *loader) bool {
+		in := o.byName[v.Name].plain
+		return in != nil && isCodedAs(in.values, 0, 1)
+	})
 
 	switch {
 	case dateName.MatchString(v.Label) && isExcelDay(v.Range[0]) && isExcelDay(v.Range[1]):

@@ -19,6 +19,7 @@ import (
 type Forecast struct {
 	Refusal error    // why the study could not be proposed or approved, or nil
 	Misfits []string // the variables about which a person would have to decide; "" stands for a whole table
+	Stops   bool     // one of these decisions is about more than stray cells
 
 	// Without a Refusal, these are the questions and the patients as the nodes read them.
 	Questions analysis.Together
@@ -70,7 +71,10 @@ func (f *Forecast) read(ctx context.Context, s *study.Study, m *table.Mapping) e
 			f.Misfits = words.Add(f.Misfits, finding.Variable)
 		}
 	}
-	return report.Err()
+	err = report.Err()
+	report.Overlook()
+	f.Stops = f.Stops || report.Undecided() > 0
+	return err
 }
 
 // Annotate adds the verdict of the disclosure rules to the rehearsal's answer for each network.
