@@ -2,11 +2,14 @@ package service
 
 import (
 	"encoding/csv"
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
+
+	"github.com/xuri/excelize/v2"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
@@ -16,6 +19,7 @@ import (
 	"consilium/node/study"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
+	"consilium/node/tables"
 )
 
 // stored finds a study in a hospital's home, with the roster under which it was proposed.
@@ -28,8 +32,7 @@ func (f *federation) stored(i int, name string) (*study.Study, *roster.Roster) {
 	return e.Study.Spec, e.Roster
 }
 
-// heldOut counts the rows of a hospital's snapshot by their column held_out.
-func (f *federation) heldOut(i int, name string) (map[string]int, error) {
+func (f *federation) heldOutText(i int, name string) ([]byte, error) {
 	f.t.Helper()
 	encoded, err := f.Hospital(i).Roster.Encode()
 	require.NoError(f.t, err)
@@ -39,6 +42,13 @@ func (f *federation) heldOut(i int, name string) (map[string]int, error) {
 	place, err := job.PlaceOf(f.Homes[i], members)
 	require.NoError(f.t, err)
 	text, _, err := place.HeldOut(f.t.Context(), spec)
+	return text, err
+}
+
+// heldOut counts the rows of a hospital's snapshot by their column held_out.
+func (f *federation) heldOut(i int, name string) (map[string]int, error) {
+	f.t.Helper()
+	text, err := f.heldOutText(i, name)
 	if err != nil {
 		return nil, err
 	}
@@ -91,6 +101,36 @@ func TestHeldOutPatientsAreThoseThatANetworkTested(t *testing.T) {
 		run("untested", ", test = 0")
 		if counts, err := f.heldOut(0, "untested"); err == nil {
 			t.Errorf("a network has learned from all patients, and they are marked %v", counts)
+		}
+	})
+}
+
+func TestTheTextOfAWorkbookStaysTextAmongHeldOutPatients(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	book := excelize.NewFile()
+	require.NoError(t, book.SetSheetRow("Sheet1", "A1", &[]any{"number", "age", "sex", "remark"}))
+	for i := range 150 {
+		require.NoError(t, book.SetSheetRow("Sheet1", fmt.Sprint("A", i+2), &[]any{i, 40 + i*i%47, []string{"f", "m"}[i%2], "=1+1"}))
+	}
+	file := filepath.Join(t.TempDir(), "table.xlsx")
+	require.NoError(t, book.SaveAs(file))
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		for _, home := range f.Homes {
+			_, err := tables.Add(t.Context(), home, file)
+			require.NoError(t, err)
+		}
+		_, _, err := f.ask([]byte(askedDictionary), "tested", "tick = '20ms'\nanalysis.Sex = 'nnet(sex ~ age, hidden = 1, rounds = 1)'\n")
+		require.NoError(t, err)
+		f.answerAll("tested", 1, 2)
+		f.wait(0, "tested", proposal.Finished)
+
+		text, err := f.heldOutText(0, "tested")
+		if got := strings.Count(string(text), ",'=1+1,"); got != 150 {
+			t.Errorf("%d remarks are guarded, want 150: %v", got, err)
 		}
 	})
 }
