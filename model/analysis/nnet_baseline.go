@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"consilium/model/analysis/internal/nnet"
 	"consilium/model/curve"
 	"consilium/model/table"
 )
@@ -13,16 +14,26 @@ import (
 func (t Together) Baseline() Together {
 	all := slices.Clone(t)
 	for i, q := range t {
-		if q.network() == nil {
-			continue
+		if q.network() != nil {
+			all[i] = q.withNetwork(q.network().Baseline())
 		}
-
-		own, spec := *q, *q.spec
-		spec.Method = new(q.network().Baseline())
-		own.spec = &spec
-		all[i] = &own
 	}
 	return all
+}
+
+// AloneStarts returns the first question's Baseline once for each start that [Together.TrainAlone] tries on these patients.
+func (t Together) AloneStarts(rows *table.Table) (starts []Together) {
+	for _, n := range t[0].network().AloneStarts(t[0].usable(rows).Rows) {
+		starts = append(starts, Together{t[0].withNetwork(n)})
+	}
+	return starts
+}
+
+func (q *Question) withNetwork(n nnet.Network) *Question {
+	own, spec := *q, *q.spec
+	spec.Method = &n
+	own.spec = &spec
+	return &own
 }
 
 func (q *Question) isBaseline() bool { return q.network() != nil && q.network().IsBaseline }

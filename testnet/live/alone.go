@@ -28,15 +28,20 @@ var errNoComparison = errors.New("only a small nnet without privacy is compared 
 // After each round a hospital keeps its best model so far, chosen on those very patients, which favours it over the joint model.
 type comparison struct {
 	question analysis.Together // the network
-	alone    analysis.Together // its baseline
 	names    []string
 	tables   []*table.Table
-	states   []analysis.Known // nil once a hospital's training has ended
-	best     [][]losses       // by hospital and round
+	starts   [][]start  // by hospital
+	best     [][]losses // by hospital and round
 
 	// The nodes cannot test a model on the patients of a hospital that is away. So their training is repeated here, with the same sets.
 	jointState analysis.Known // nil if it has diverged
 	joint      []losses       // by round
+}
+
+// start is one of the trainings of a hospital alone.
+type start struct {
+	network analysis.Together
+	state   analysis.Known // nil once it has ended or diverged
 }
 
 // losses are the evaluations of one model, by the hospital whose test patients they cover.
@@ -69,7 +74,7 @@ func (l losses) point(round int) curve.Point {
 
 // newComparison reads each home's table as its node does. question is the network's number in the study, from 1.
 func newComparison(ctx context.Context, members *roster.Roster, homes []string, s *study.Study, question int) (*comparison, error) {
-	c := &comparison{best: make([][]losses, len(homes)), jointState: analysis.Known{}}
+	c := &comparison{starts: make([][]start, len(homes)), best: make([][]losses, len(homes)), jointState: analysis.Known{}}
 	for i, home := range homes {
 		party := protocol.Party(i + 1)
 		work, err := readWork(ctx, job.Place{Home: home, Roster: members, Self: party, Together: true}, s)
@@ -80,13 +85,14 @@ func newComparison(ctx context.Context, members *roster.Roster, homes []string, 
 			return nil, errNoComparison
 		}
 		c.question = work.Ask[question-1 : question]
-		c.alone = c.question.Baseline()
 		c.names = append(c.names, members.Name(party))
 		c.tables = append(c.tables, work.Rows)
 		if c.question.Weights() > reference.MaxComparedWeights {
 			return nil, errNoComparison
 		}
-		c.states = append(c.states, reference.Standardise(c.alone, work.Rows))
+		for _, network := range c.question.AloneStarts(work.Rows) {
+			c.starts[i] = append(c.starts[i], start{network, reference.Standardise(network, work.Rows)})
+		}
 	}
 	return c, nil
 }
@@ -114,18 +120,23 @@ func readWork(ctx context.Context, place job.Place, s *study.Study) (rounds.Ques
 // rounds returns how many rounds have been evaluated, counting round 0.
 func (c *comparison) rounds() int { return len(c.best[0]) }
 
-// advance evaluates each hospital's present model, keeps it if it is that hospital's best so far, and trains it for one more round.
+// advance evaluates each hospital's present models, keeps its best so far, and trains them for one more round.
 func (c *comparison) advance() {
-	for i, known := range c.states {
+	for i, starts := range c.starts {
 		var best losses
 		if done := c.best[i]; done != nil {
 			best = done[len(done)-1]
 		}
-		if known != nil {
-			if present := c.evaluate(c.alone, known); present.overall() < best.overall() {
+		for k, s := range starts {
+			if s.state == nil {
+				continue
+			}
+			if present := c.evaluate(s.network, s.state); present.overall() < best.overall() {
 				best = present
 			}
-			c.states[i] = c.train(known, c.tables[i])
+			if starts[k].state = nil; s.network.TrainingRound(s.state) > 0 {
+				starts[k].state = reference.TakeSum(s.network, s.state, c.tables[i])
+			}
 		}
 		c.best[i] = append(c.best[i], best)
 	}
@@ -136,14 +147,6 @@ func (c *comparison) evaluate(network analysis.Together, known analysis.Known) (
 		all = append(all, network.EvaluateHere(known, rows)[0])
 	}
 	return all
-}
-
-// train returns the state after one more round, or nil if the training has ended or diverged.
-func (c *comparison) train(known analysis.Known, rows *table.Table) analysis.Known {
-	if c.alone.TrainingRound(known) == 0 {
-		return nil
-	}
-	return reference.TakeSum(c.alone, known, rows)
 }
 
 // advanceJoint repeats the next round of the nodes' training in the clear, and evaluates its model.

@@ -13,6 +13,7 @@ import (
 	"consilium/model/curve"
 	"consilium/model/optimiser"
 	"consilium/node/study"
+	"consilium/testnet/reference"
 	"consilium/testnet/standing"
 )
 
@@ -151,5 +152,21 @@ func TestTheJointCurveOfACarryingNetworkHasNoGap(t *testing.T) {
 		if _, hasLoss := p.Metrics[lossMetric]; !hasLoss || p.Tested != all {
 			t.Errorf("round %d has %v for %d patients, want a loss for %d", p.Round, p.Metrics, p.Tested, all)
 		}
+	}
+}
+
+func TestAHospitalAloneIsTrainedAsAtItsNode(t *testing.T) {
+	c := compareStudy(t, 3, 1, "", "nnet(disease ~ ., hidden = 4, decay = 1, optimiser = 'carried-lbfgs')")
+	want := c.question.Baseline().EvaluateChosen(c.question.TrainAlone(t.Context(), c.tables[0]), c.tables[0])[0].Metrics[lossMetric]
+
+	least := math.Inf(1)
+	for _, s := range c.starts[0] {
+		for s.network.Next(s.state) > 0 {
+			s.state = reference.TakeSum(s.network, s.state, c.tables[0])
+		}
+		least = min(least, s.network.EvaluateChosen(s.state, c.tables[0])[0].Metrics[lossMetric])
+	}
+	if len(c.starts[0]) != 3 || least != want {
+		t.Errorf("the best of %d starts has the loss %v, want %v of 3", len(c.starts[0]), least, want)
 	}
 }

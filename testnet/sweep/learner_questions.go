@@ -148,17 +148,16 @@ func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
 		return nil, nil
 	}
 
-	b := &Baselines{Pooled: q.trainOn(ctx, q.tables...)}
+	network := q.ask[q.network : q.network+1].Baseline()
+	b := &Baselines{Pooled: q.scoreBaseline(network, reference.Train(ctx, network, q.tables...))}
 	for _, rows := range q.tables {
-		b.Alone = append(b.Alone, q.trainOn(ctx, rows))
+		b.Alone = append(b.Alone, q.scoreBaseline(network, network.TrainAlone(ctx, rows)))
 	}
 	return b, ctx.Err()
 }
 
-// trainOn trains the network in the clear, and scores the chosen model at all hospitals. It returns nil if the training fails.
-func (q *Questions) trainOn(ctx context.Context, tables ...*table.Table) Metrics {
-	network := q.ask[q.network : q.network+1].Baseline()
-	known := reference.Train(ctx, network, tables...)
+// scoreBaseline scores the chosen model of a training in the clear at all hospitals. It returns nil if the training has failed.
+func (q *Questions) scoreBaseline(network analysis.Together, known analysis.Known) Metrics {
 	scores := q.score(func(rows *table.Table) (curve.Point, bool) {
 		e, ok := network.EvaluateChosen(known, rows)[0]
 		return e, ok

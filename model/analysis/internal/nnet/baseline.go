@@ -49,21 +49,33 @@ const (
 	maxRestartRows = 5000
 )
 
-// TrainAlone is trainBaseline for the model with which one hospital's gain is measured.
+// AloneStarts returns the networks with which one hospital's gain is measured, given its number of rows. The best of them counts.
 //
 // With hidden layers and few patients, L-BFGS crosses long plateaus, on which the loss seems settled. That rule saves a federation its
-// rounds, but here it would flatter the joint model. So only the patience ends this training, and the best of several starts is kept.
-func (n Network) TrainAlone(ctx context.Context, usable *table.Table) engine.State {
-	if !n.usesLBFGS || n.shape.Hidden == nil || n.Test == 0 {
-		return n.trainBaseline(ctx, usable)
+// rounds, but here it would flatter the joint model. So only the patience ends these trainings.
+func (n Network) AloneStarts(rows int) (starts []Network) {
+	if n = n.Baseline(); !n.usesLBFGS || n.shape.Hidden == nil || n.Test == 0 {
+		return []Network{n}
 	}
 
 	n.fixesRounds = true
-	var best engine.State
+	for ; n.restarts == 0 || n.restarts < aloneStarts && rows <= maxRestartRows; n.restarts++ {
+		starts = append(starts, n)
+	}
+	return starts
+}
+
+// TrainAlone is trainBaseline for the best of AloneStarts.
+func (n Network) TrainAlone(ctx context.Context, usable *table.Table) (best engine.State) {
+	starts := n.AloneStarts(usable.Rows)
+	if len(starts) == 1 {
+		return starts[0].trainBaseline(ctx, usable)
+	}
+
 	least := math.Inf(1)
-	for ; n.restarts == 0 || n.restarts < aloneStarts && usable.Rows <= maxRestartRows; n.restarts++ {
+	for _, n := range starts {
 		state := n.trainBaseline(ctx, usable)
-		if state[fit.KeyWeights] == nil || n.Baseline().refusal(state) != "" {
+		if state[fit.KeyWeights] == nil || n.refusal(state) != "" {
 			continue
 		}
 		if loss := n.metrics(state, n.chosenRecord(state).evaluation)[metricLoss]; loss < least {

@@ -1,0 +1,26 @@
+package sweep
+
+import (
+	"testing"
+
+	"consilium/internal/test/require"
+	"consilium/model/analysis"
+	"consilium/testnet/cohort"
+)
+
+func TestAHospitalAloneIsTrainedAsAtItsNode(t *testing.T) {
+	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
+	require.NoError(t, err)
+	q, err := analysis.Ask(`nnet(disease ~ ., hidden = 4, decay = 1, optimiser = "carried-lbfgs")`, analysis.Context{Dictionary: c.Dictionary})
+	require.NoError(t, err)
+
+	network, tables := analysis.Together{q}.Baseline(), c.Tables[:2]
+	b, err := NewQuestions(analysis.Together{q}, tables).Baselines(t.Context())
+	require.NoError(t, err)
+	for i, rows := range tables {
+		want := network.EvaluatePooled(network.TrainAlone(t.Context(), rows), tables...)[0].Metrics[aucMetric]
+		if got := b.Alone[i][aucMetric]; got != want || !(got > 0.5) {
+			t.Errorf("hospital %d alone has the AUC %v, want %v", i+1, got, want)
+		}
+	}
+}
