@@ -42,8 +42,10 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 		Accept: r.PostForm["accept"], Note: oneLine(r.PostFormValue("note")),
 		Folder: strings.TrimSpace(r.PostFormValue("folder")),
 	}
+	before, err := p.service.Look(r.Context(), hash)
+	isConsent := err == nil && before.Held // which is recorded although the study has been approved
 	listed, err := p.service.Answer(r.Context(), hash, reply)
-	if late := p.describeLateDecision(r.Context(), hash, reply, listed, err); late != nil {
+	if late := p.describeLateDecision(r.Context(), hash, reply, listed, err); late != nil && !(isConsent && err == nil) {
 		p.showMessage(w, frame{Status: http.StatusConflict, Title: "Your decision was not recorded.", Who: who},
 			messageView{Lines: late, Href: "/studies/" + hash, Link: "Back to the study"})
 		return nil

@@ -119,7 +119,7 @@ func replaceControls(html []byte) []byte {
 }
 
 // awaitsDecision reports whether a study still awaits this hospital's decision.
-func awaitsDecision(l service.Listed) bool { return l.Mine == "" && !l.State.Closed() }
+func awaitsDecision(l service.Listed) bool { return (l.Mine == "" || l.Held) && !l.State.Closed() }
 
 // canDecide reports whether a study awaits the approver, and not the data team or a larger budget.
 func (p *Server) canDecide(l service.Listed) bool {

@@ -57,31 +57,35 @@ func newHouseIn(t *testing.T, f *nodetest.Federation, settings Settings) *house 
 	h := &house{t: t, home: f.Homes[1], proposer: f.Homes[0]}
 	settings.Listen = "127.0.0.1:0"
 	for i := range 2 {
-		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[i], "config.toml"), []byte("name = \"x\"\ndata = \"table.csv\"\n"), 0o600))
-		table := "age,sex\n" + strings.Repeat("50,m\n61,<tt>f\n", 20)
-		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[i], "table.csv"), []byte(table), 0o600))
-		node, err := f.Open(i, f.Options(i))
-		require.NoError(t, err)
-		ready := make(chan struct{})
-		s, err := service.New(node, service.Options{
-			Ready: func() { close(ready) },
-		})
-		require.NoError(t, err)
-		pages, err := New(s, node, settings)
-		require.NoError(t, err)
-		h.pages = pages
-		ctx, cancel := context.WithCancel(context.Background())
-		done := make(chan error, 2)
-		go func() { done <- pages.Serve(ctx) }()
-		go func() { done <- errors.Join(s.Run(ctx), node.Close()) }()
-		<-ready
-		t.Cleanup(func() {
-			cancel()
-			require.NoError(t, errors.Join(<-done, <-done))
-		})
+		h.pages = startHospital(t, f, i, settings)
 	}
 	h.study = h.propose(map[string][]byte{proposal.StudyFile: []byte(pilot)}, "L. Keller")
 	return h
+}
+
+func startHospital(t *testing.T, f *nodetest.Federation, i int, settings Settings) *Server {
+	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[i], "config.toml"), []byte("name = \"x\"\ndata = \"table.csv\"\n"), 0o600))
+	table := "age,sex\n" + strings.Repeat("50,m\n61,<tt>f\n", 20)
+	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[i], "table.csv"), []byte(table), 0o600))
+	node, err := f.Open(i, f.Options(i))
+	require.NoError(t, err)
+	ready := make(chan struct{})
+	s, err := service.New(node, service.Options{
+		Ready: func() { close(ready) },
+	})
+	require.NoError(t, err)
+	pages, err := New(s, node, settings)
+	require.NoError(t, err)
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan error, 2)
+	go func() { done <- pages.Serve(ctx) }()
+	go func() { done <- errors.Join(s.Run(ctx), node.Close()) }()
+	<-ready
+	t.Cleanup(func() {
+		cancel()
+		require.NoError(t, errors.Join(<-done, <-done))
+	})
+	return pages
 }
 
 const pilot = "name = \"pilot\"\npurpose = \"<script>alert(1)</script>\"\ntask = \"synthetic\"\nrounds = 3\ntick = \"20ms\"\n"

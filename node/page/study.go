@@ -159,6 +159,9 @@ func (p *Server) view(f *service.Shown) studyView {
 		v.Starts = fmt.Sprintf("The study starts when %s of %s hospitals have approved it.", words.Number(f.Needs),
 			words.Number(len(f.Decisions)))
 	}
+	if f.Held {
+		v.Starts = "Another study of these patients has run since your approval. This one waits until you approve it again."
+	}
 
 	v.Earlier = earlierStudies(f)
 	if f.Results != "" && (f.State == proposal.Finished || f.StoppedAfter > 0) {

@@ -59,6 +59,7 @@ type Listed struct {
 	Saving       bool `json:"saving,omitempty"`        // the results of a study that has ended are being downloaded or written
 
 	Troubled  bool `json:"troubled,omitempty"`  // this hospital cannot take part yet, and Now says why
+	Held      bool `json:"held,omitempty"`      // it waits for another approval here, with a consent that the first did not need
 	Unwritten bool `json:"unwritten,omitempty"` // it has finished, but its results could not be written here; Now says why
 	Deleted   bool `json:"deleted,omitempty"`   // a person has deleted its files and results here
 
@@ -249,6 +250,7 @@ func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, failur
 	}
 
 	l.Troubled = failure.Err != nil
+	l.Held = errors.Is(failure.Err, errLacksConsent)
 	l.Unwritten = failure.Unwritten
 	l.Activity = s.activityOf(study, *l, c)
 }
