@@ -89,7 +89,11 @@ func (o *loader) hasFewUnknown(t *target) bool {
 		}
 	}
 
-	unknown := CountValues(t.column.Values, IsInvalid)
+	return AreStray(CountValues(t.column.Values, IsInvalid), smallest)
+}
+
+// AreStray reports whether an outcome's unknown values are few enough to be left out, given the rows of its smallest class.
+func AreStray(unknown, smallest int) bool {
 	return unknown < minSharers && smallest > 0 || float64(unknown) <= maxUnknownOutcomes*float64(smallest)
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/model/analysis/result"
 	"consilium/model/fitted"
 	"consilium/model/formula"
 	"consilium/model/nnetcall"
@@ -18,7 +19,7 @@ import (
 )
 
 // A model's file has neither the range of its outcome, nor its other level, nor its codes for a missing value. So this file reads an
-// outcome only where the cells leave no doubt.
+// outcome only where the cells leave no doubt. Stray cells are left out, and counted.
 
 var errAbsent = errors.New("the file has no outcomes")
 
@@ -40,6 +41,7 @@ type outcomes struct {
 	values          []float64
 	event, nonEvent string // empty for a number
 	repeats         bool   // a patient has several rows
+	stray           int    // rows whose cell is no value of the outcome
 }
 
 // file is a table of new patients for a model.
@@ -102,8 +104,12 @@ func (f file) read(v table.Variable) (*table.Table, error) {
 		return nil, errAbsent
 	}
 	for _, finding := range report.Findings {
-		if finding.Decide && finding.Variable == v.Name {
+		switch {
+		case finding.Variable != v.Name:
+		case finding.Decide:
 			return nil, fmt.Errorf("%s: %s", v.Name, finding.Message)
+		case finding.IsOnLimits(): // leaving out the most extreme outcomes would bias the score
+			return nil, fmt.Errorf("%s is a limit in %s; recode these in a table.toml", v.Name, words.Count(finding.Rows, "row"))
 		}
 	}
 	if table.CountValues(t.Columns[v.Name], table.IsGap) == t.Rows {
@@ -124,10 +130,7 @@ func (f file) readClasses(name, level string, isEvent bool) (outcomes, error) {
 		others = []string{opposites[level]}
 	case err != nil:
 		return outcomes{}, err
-	case len(others) > 1:
-		return outcomes{}, fmt.Errorf("its column has %d values other than %q, and the model does not say what they mean; recode them in a "+
-			"table.toml", len(others), level)
-	case len(others) == 1 && level == "1" && canonical(others[0]) == "2" && OutcomeOf(f.model).Kind == formula.Name:
+	case len(others) > 0 && level == "1" && canonical(others[0]) == "2" && OutcomeOf(f.model).Kind == formula.Name:
 		return outcomes{}, errors.New("its column is coded 1 and 2, where the model's event 1 may mean none; recode it in a table.toml")
 	case len(others) == 0:
 		others = []string{"not " + level}
@@ -141,13 +144,20 @@ func (f file) readClasses(name, level string, isEvent bool) (outcomes, error) {
 	if err != nil {
 		return outcomes{}, err
 	}
-	if rows := table.CountValues(t.Columns[name], table.IsInvalid); rows > 0 {
-		return outcomes{}, fmt.Errorf("its column has a third value in %s", words.Count(rows, "row"))
+
+	values := t.Columns[name]
+	events := table.CountValues(values, func(x float64) bool { return x == 1 })
+	smallest := min(events, t.Rows-table.CountValues(values, math.IsNaN)-events)
+	stray := table.CountValues(values, table.IsInvalid)
+	if stray > 0 && !table.AreStray(stray, smallest) {
+		return outcomes{}, fmt.Errorf("its column has a third value in %s, and the model does not say what that means; recode it in a "+
+			"table.toml", words.Count(stray, "row"))
 	}
-	return outcomes{t.Columns[name], levels[1], levels[0], t.CountPatients(nil) < t.Rows}, nil
+	return outcomes{values, levels[1], levels[0], t.CountPatients(nil) < t.Rows, stray}, nil
 }
 
-// findOtherValues returns the values of a column after table.toml's recoding, apart from one level and the missing ones.
+// findOtherValues returns the values of a column after table.toml's recoding, apart from one level and the missing ones. The
+// commonest is first.
 func (f file) findOtherValues(name, level string) (others []string, err error) {
 	recode := f.mapping.Recode[name]
 	f.mapping.Recode = maps.Clone(f.mapping.Recode)
@@ -161,15 +171,28 @@ func (f file) findOtherValues(name, level string) (others []string, err error) {
 	for _, text := range slices.Concat([]string{level, "?"}, table.FixedMissing, f.mapping.Missing, f.model.Dictionary.Missing) {
 		seen[canonical(text)] = true
 	}
-	for _, text := range slices.Concat(t.Files[name], slices.Sorted(maps.Keys(recode))) { // a recoded gap is not among the texts
+	meaningOf := func(text string) string {
 		if meaning, isRecoded := recode[text]; isRecoded {
-			text = fmt.Sprint(meaning)
+			return fmt.Sprint(meaning)
 		}
-		if !seen[canonical(text)] {
+		return text
+	}
+	for _, text := range slices.Concat(t.Files[name], slices.Sorted(maps.Keys(recode))) { // a recoded gap is not among the texts
+		if text = meaningOf(text); !seen[canonical(text)] {
 			seen[canonical(text)] = true
 			others = append(others, text)
 		}
 	}
+
+	rows := map[string]int{}
+	for _, x := range t.Columns[name] {
+		text := ""
+		if !math.IsNaN(x) {
+			text = t.Files[name][int(x)]
+		}
+		rows[canonical(meaningOf(text))]++
+	}
+	slices.SortStableFunc(others, func(a, b string) int { return rows[canonical(b)] - rows[canonical(a)] })
 	return others, nil
 }
 
@@ -184,6 +207,7 @@ func canonical(text string) string {
 // readNumbers reads a numeric outcome, or a comparison of numbers.
 func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 	var t *table.Table
+	stray := 0
 	columns := map[string]formula.Column{}
 	for _, name := range e.Names() {
 		if t, err = f.read(table.Variable{Name: name, Unit: f.model.Outcome.Unit, Range: table.NoRange}); err != nil {
@@ -192,6 +216,7 @@ func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 		if err := checkNumbers(name, t.Columns[name]); err != nil {
 			return found, err
 		}
+		stray += table.CountValues(t.Columns[name], table.IsInvalid)
 		columns[name] = formula.Column{Values: t.Columns[name]}
 	}
 	if t == nil {
@@ -204,7 +229,7 @@ func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 		return found, errors.New("it cannot be computed without the study's dictionary")
 	}
 
-	found = outcomes{values: c.Values, repeats: t.CountPatients(nil) < t.Rows}
+	found = outcomes{values: c.Values, repeats: t.CountPatients(nil) < t.Rows, stray: stray}
 	if isBinary {
 		found.event = strings.TrimSuffix(strings.TrimPrefix(e.String(), "("), ")")
 		found.nonEvent = "not " + e.String()
@@ -212,10 +237,10 @@ func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 	return found, nil
 }
 
-// checkNumbers refuses limits, since leaving out the most extreme outcomes would bias the score, and what may be codes for a missing value.
+// checkNumbers refuses texts beyond a stray few, and what may be codes for a missing value.
 func checkNumbers(name string, values []float64) error {
-	if rows := table.CountValues(values, table.IsInvalid); rows > 0 {
-		return fmt.Errorf("%s is a limit or another text in %s; recode these in a table.toml", name, words.Count(rows, "row"))
+	if rows := table.CountValues(values, table.IsInvalid); rows >= result.MinCount && 100*rows > len(values) {
+		return fmt.Errorf("%s is a text in %s; recode these in a table.toml", name, words.Count(rows, "row"))
 	}
 
 	plain := slices.DeleteFunc(slices.Clone(values), func(x float64) bool { return math.IsNaN(x) || slices.Contains(table.MissingCodes, x) })

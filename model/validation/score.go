@@ -20,6 +20,7 @@ type Score struct {
 	Outcome string `json:"outcome"`
 	Reason  string `json:"reason,omitempty"` // why there are no figures
 	Rows    int    `json:"rows,omitempty"`   // with both an outcome and a prediction
+	Stray   int    `json:"stray,omitempty"`  // rows that are left out, since their cell is no value of the outcome
 	*Binary
 	*Numeric
 	Caution string `json:"caution,omitempty"`
@@ -103,6 +104,7 @@ func (s *Score) compute(found outcomes, predictions []float64, event fitted.Outc
 	}
 
 	s.Rows = len(observed)
+	s.Stray = found.stray
 	s.Caution = caution
 	return nil
 }
@@ -118,6 +120,9 @@ func (s *Score) Text() string {
 	}
 
 	head := fmt.Sprintf("Scored against %s in %s", outcome, words.Count(s.Rows, "row"))
+	if s.Stray > 0 {
+		head += fmt.Sprintf(" (without %s with another value)", words.Count(s.Stray, "row"))
+	}
 	if s.Numeric != nil {
 		return fmt.Sprintf("%s: root mean squared error %s, R² %s.\n%s", head, words.Significant(float64(s.RMSE), 3), twoDecimals(s.RSquared), s.Caution)
 	}

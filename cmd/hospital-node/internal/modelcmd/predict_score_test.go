@@ -67,12 +67,23 @@ func TestPredictScoresAsRDoes(t *testing.T) {
 	}
 }
 
+func TestPredictLeavesOutAStrayOutcome(t *testing.T) {
+	for _, c := range []struct{ outcome, level, event, none string }{{"y", "Y", "Y", "N"}, {"y > 7", "TRUE", "8", "7"}} {
+		rows := strings.Replace(rowsWithOutcomes(c.event, c.none), "\n", "\n5,U,1\n", 1)
+		r, _, notes := scoreRows(t, modelOfOutcome(c.outcome, "probability", c.level), rows, false)
+		if s := r.Score; s.Rows != 200 || s.Observed != 71 || !strings.Contains(notes, "without 1 row with another value") {
+			t.Errorf("%s: want 71 events in 200 rows, and one row left out:\n%s", c.outcome, notes)
+		}
+	}
+}
+
 func TestPredictSaysWhyItGivesNoScore(t *testing.T) {
 	binary := modelOfOutcome("y", "probability", "yes")
 	compared := modelOfOutcome("y > 7", "probability", "TRUE")
 	for _, c := range []struct{ model, rows, reason string }{
-		{binary, rowsWithOutcomes("yes", "no") + "5,Meier,1\n", "2 values other than"},
-		{binary, rowsWithOutcomes("ja", "nein"), "2 values other than"},
+		{binary, rowsWithOutcomes("yes", "no") + strings.Repeat("5,Meier,1\n", 8), "a third value in 8 rows"},
+		{binary, rowsWithOutcomes("ja", "nein"), "a third value"},
+		{compared, rowsWithOutcomes("9", "2") + strings.Repeat("5,Meier,1\n", 5), "a text in 5 rows"},
 		{binary, rowsWithOutcomes("no", "no"), "no row has the event"},
 		{binary, rowsWithOutcomes("yes", "yes") + "5,Meier,1\n", "as many without"},
 		{modelOfOutcome(`y != "no"`, "probability", "TRUE"), rowsWithOutcomes("no", "no") + "5,Meier,1\n", "as many without"},
