@@ -92,7 +92,7 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f.expect(f.run(exitOK, "study propose --home bern "+line), "Nothing was proposed")
 
 	hash := f.propose(line)
-	f.expect(f.until("study show --verbose --home chur "+hash, "(?s).*"), "There is no model below about", "does not hide which items")
+	f.expect(f.until("study show --verbose --home chur "+hash, "(?s).*"), "A model needs about", "does not hide which items")
 	f.approve(hash)
 	f.awaitEnd(hash)
 	f.expect(f.run(exitOK, "study results --home bern "+hash), "estimated through noise")

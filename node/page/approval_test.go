@@ -78,6 +78,7 @@ func TestTheApprovalOfTheDefaultTrainingIsShort(t *testing.T) {
 
 		for part, want := range map[string]int{
 			"epsilon = 3": 1, "patients in all": 1, "at two hospitals": 1, "epsilon = 6.6": 1, "not cover the dictionary": 1, "does not hide": 0,
+			"no purpose given": 1,
 		} {
 			if got := strings.Count(text, part); got != want {
 				t.Errorf("got %q %d times, want %d:\n%s", part, got, want, text)

@@ -86,6 +86,8 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		"%s", p.Name, words.Name(shown.AskedBy), person, p.Proposal.Time.Format("2 January 2006"))
 	if p.Purpose != "" {
 		shown.Head += fmt.Sprintf(": “%s”", p.Purpose)
+	} else {
+		shown.Head += ": no purpose given"
 	}
 
 	shown.Documents = s.documentsOf(p)

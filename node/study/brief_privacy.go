@@ -81,7 +81,7 @@ func (s *Study) describeAdaptiveNeed(m Members) []string {
 	if err != nil { // the study is refused, with that reason
 		return nil
 	}
-	return []string{fmt.Sprintf("There is no model below about %s patients in all.", words.Thousands(network.MinPatients()))}
+	return []string{fmt.Sprintf("A model needs about %s patients in all.", words.Thousands(network.MinPatients()))}
 }
 
 // isAdaptive reports whether the study's only question is a network with adaptive = TRUE.
