@@ -80,7 +80,7 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string
 
 // rehearsalRoster returns a roster with the thresholds that a study assumes, and with a Paillier key if its scheme needs one.
 func rehearsalRoster(members []rig.Member, s *study.Study) (*roster.Roster, error) {
-	t := rig.MaxDropouts(len(members), "")
+	t := rig.Founded(len(members), 0, "")
 	if s.Thresholds != nil {
 		t.Liars = s.Thresholds.Liars
 		t.Dropouts = s.Thresholds.Dropouts

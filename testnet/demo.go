@@ -86,7 +86,7 @@ func (r *manifestReader) checkTaskFlags() error {
 		return fmt.Errorf("--passive only applies to scheme %s", study.SchemeShares)
 	}
 	if n := r.Hospitals; n != 0 {
-		return checkThresholds(rig.MaxDropouts(n, s.Scheme), s.Scheme)
+		return checkThresholds(rig.Founded(n, 0, s.Scheme), s.Scheme)
 	}
 	return nil
 }

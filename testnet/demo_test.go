@@ -247,6 +247,7 @@ func TestMoreHospitalsAndOtherTrainers(t *testing.T) {
 	r, err := run(t, DemoOptions{
 		Seed:         5,
 		Hospitals:    7,
+		Dropouts:     new(3),
 		Rounds:       2,
 		Trainer:      "fedavg",
 		Faults:       []string{"kill:1@1:open", "kill:2@1:open", "kill:3@1:open"},

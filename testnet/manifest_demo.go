@@ -10,10 +10,10 @@ import (
 	"consilium/model/analysis"
 	"consilium/node/study"
 	"consilium/protocol"
-	"consilium/protocol/scheme"
 	"consilium/testnet/cohort"
 	"consilium/testnet/input"
 	"consilium/testnet/rehearsal"
+	"consilium/testnet/rig"
 )
 
 // Rehearse runs the manifest's study as `hospital-node demo` does: it trains a task or a program, or asks questions. Paths are relative
@@ -87,8 +87,8 @@ func (r *manifestReader) fewestHospitals() int {
 			return 0
 		}
 
-		t := protocol.Thresholds{Parties: n + len(s.Helpers), Liars: r.Liars}
-		t.Dropouts = *cmp.Or(r.Dropouts, new(max(0, scheme.MostDropouts(r.Study.Scheme, t.Parties, t.Liars))))
+		t := rig.Founded(n+len(s.Helpers), r.Liars, r.Study.Scheme)
+		t.Dropouts = *cmp.Or(r.Dropouts, &t.Dropouts)
 		if t.Validate() != nil {
 			continue
 		}

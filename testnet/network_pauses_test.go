@@ -17,8 +17,8 @@ func inSimulatedModes(t *testing.T, hospitals, rounds int, faults string, check 
 	t.Helper()
 	long.SkipIfShort(t)
 
-	manifest := fmt.Sprintf("hospitals = %d\nquorum_wait = \"1s\"\nfaults = [%s]\n[study]\ntask = \"synthetic\"\nrounds = %d\n",
-		hospitals, faults, rounds)
+	manifest := fmt.Sprintf("hospitals = %d\ntolerate_dropouts = %d\nquorum_wait = '1s'\nfaults = [%s]\n[study]\ntask = 'synthetic'\nrounds = %d\n",
+		hospitals, (hospitals-1)/2, faults, rounds)
 	for _, mode := range []string{Virtual, Sim} {
 		t.Run(mode, func(t *testing.T) {
 			r, err := Run(t.Context(), write(t, manifest+untested, nil), mode, silent())

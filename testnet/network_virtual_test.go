@@ -13,6 +13,7 @@ func TestVirtualFaults(t *testing.T) {
 
 	manifest := `
 hospitals = 5
+tolerate_dropouts = 2
 faults = [
   "slow:north@1:commit+1", "lossy:south@1:commit+2", "corrupt:east@2:deal+1", "duplicate:west@2:describe+1",
   "disk-full:river@3:agree+1", "disconnect:north@4:attest+1", "pause:south@4:deal+1", "kill:east@5:combine+1", "kill:west@6:open",

@@ -47,7 +47,7 @@ type DemoOptions struct {
 	LocalSteps int     // in a round of fedavg; 0: the task's
 
 	Split    string // of a single table: see [cohort.Asked]
-	Dropouts *int   // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
+	Dropouts *int   // how many hospitals may be offline at a time; nil: as in a founded federation
 
 	quorumTimeout time.Duration // for a quorum to come back; 0: quorumWait
 }
@@ -114,7 +114,7 @@ type TrainOptions struct {
 	// privacy and the copies of alone=True follow. They can take minutes, and add to the report.
 	Trained func(*TrainReport, error)
 
-	Dropouts *int // how many hospitals may be offline at a time; nil: as many as the scheme tolerates
+	Dropouts *int // how many hospitals may be offline at a time; nil: as in a founded federation
 }
 
 // Train lets a program train at real nodes in this process.

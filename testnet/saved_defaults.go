@@ -45,6 +45,11 @@ func rulesOf(release string) table.Rules {
 	return table.CurrentRules
 }
 
+// hadMajority reports whether the saved runs of a release tolerate as many dropouts as a majority allows, unless they name a number.
+func hadMajority(release string) bool {
+	return release != "" && node.CompareVersions(release, "0.18.0") < 0
+}
+
 // hadOwnDefaults reports whether the sweeps of a release had other defaults than its proposals.
 func hadOwnDefaults(release string) bool {
 	return release == firstReleaseWithSweeps || release == "0.7.0"

@@ -35,9 +35,6 @@ func (s *scenario) describeRounds(subject, dropouts string) string {
 		fmt.Sprintf("Scheme %s: %s. %s", s.study.Scheme, cmp.Or(hidden, schemeSummaries[s.study.Scheme]), dropouts),
 	}
 	lines = append(lines, costs...)
-	if warning := s.toleranceWarning(); warning != "" {
-		lines = append(lines, warning)
-	}
 	if s.caveatAtEnd {
 		return strings.Join(lines, "\n")
 	}

@@ -18,7 +18,6 @@ import (
 	"consilium/protocol"
 	"consilium/testnet/cohort"
 	"consilium/testnet/input"
-	"consilium/testnet/rig"
 	"consilium/testnet/sweep"
 )
 
@@ -33,9 +32,6 @@ type SweepOptions struct {
 	Progress func(done, total int)
 	// Mode is Sim, the default, or Virtual for real nodes in virtual time.
 	Mode string
-	// AsFounded gives a manifest that does not set them the tolerated dropouts and the quorum of a real federation's new study. Otherwise
-	// it tolerates as many dropouts as a majority allows.
-	AsFounded bool
 	// Schemes and Dropouts, unless they are empty, replace the manifest's scheme and its tolerated dropouts by lists of distinct values.
 	// The sweep compares all their combinations under the same absences, and its files get a column for each list.
 	Schemes  []string
@@ -163,30 +159,6 @@ func planSweep(m Manifest, timing *sweep.Timing, mode string) (*sweep.Sweep, err
 	return s, nil
 }
 
-// adoptFoundedDefaults writes a real study's dropouts and quorum into the manifest, so that its saved runs keep them.
-func (e *experiment) adoptFoundedDefaults() error {
-	s, err := e.scenarioOf(e.Study.Seed)
-	if err != nil {
-		return err
-	}
-
-	t := protocol.Thresholds{Parties: s.t.Parties, Liars: s.t.Liars, Dropouts: s.t.Dropouts} // those of a roster
-	if e.Dropouts == nil {
-		t = rig.AsFounded(t)
-	}
-	proposed, err := s.completedSettings(t, keysUnknownTo(s.savedBy))
-	if err != nil {
-		return err
-	}
-
-	if t.Dropouts != s.t.Dropouts || proposed.Quorum != e.Study.Quorum {
-		e.Release(e.Study.Seed)
-		e.Dropouts = &t.Dropouts
-		e.Study.Quorum = proposed.Quorum
-	}
-	return nil
-}
-
 // checkSimulable refuses the studies that a sweep cannot run.
 func (e *experiment) checkSimulable() error {
 	switch modes := []string{Sim, Virtual}; {
@@ -290,9 +262,6 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 
 	if s.cohort != nil {
 		f.Warnings = slices.Clone(s.cohort.Notes)
-	}
-	if warning := s.toleranceWarning(); warning != "" {
-		f.Warnings = append(f.Warnings, warning)
 	}
 	if p := s.study.Privacy; p != nil {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("The runs add noise for ε = %g. A sweep only measures its effect, and its "+

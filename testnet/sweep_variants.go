@@ -45,9 +45,6 @@ func (e *experiment) plan(c sweep.Choice) error {
 	if err == nil && isCompared {
 		_, err = e.scenarioOf(e.Study.Seed)
 	}
-	if err == nil && e.opt.AsFounded {
-		err = e.adoptFoundedDefaults()
-	}
 	if err == nil {
 		e.files, err = e.digestFiles()
 	}

@@ -27,8 +27,6 @@ type sweepFlags struct {
 
 	schemes  []string // if --scheme lists several
 	dropouts []int    // likewise, of --tolerate-dropouts
-
-	asFounded bool // see testnet.SweepOptions
 }
 
 // The defaults of --step and --outage are those of a hospital. Short outages would hide what absence does to a model.
@@ -95,7 +93,6 @@ func runDemoSweep(ctx context.Context, a *cli.App, d *design, m testnet.Manifest
 	}
 
 	opt.Mode = d.demo.Mode
-	opt.AsFounded = d.sweep.asFounded
 	opt.Schemes = d.sweep.schemes
 	opt.Dropouts = d.sweep.dropouts
 	report, err := testnet.Sweep(ctx, m, opt)

@@ -36,7 +36,7 @@ func TestTestnetKillsInEveryPhase(t *testing.T) {
 
 // Three of seven hospitals are killed at once, in each of three phases.
 func TestTestnetKillsThreeOfSeven(t *testing.T) {
-	manifest := "hospitals = 7\nfaults = [\n"
+	manifest := "hospitals = 7\ntolerate_dropouts = 3\nfaults = [\n"
 	for i, phase := range []string{"commit", "attest", "open"} {
 		for j := range 3 {
 			manifest += fmt.Sprintf("%q, ", fmt.Sprintf("kill:%d@%d:%s+1", 1+(3*i+j)%7, i+1, phase))

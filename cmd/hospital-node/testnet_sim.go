@@ -30,7 +30,7 @@ const (
 
 func newSim(a *cli.App) *cobra.Command {
 	f := &sim.Settings{}
-	d := &design{sweep: sweepFlags{asFounded: true}}
+	d := &design{}
 	cmd := &cobra.Command{
 		Use:   "sim [MANIFEST | TABLE...]",
 		Short: "Simulate what dropouts cost a training, or test the protocol with random faults",
@@ -61,7 +61,7 @@ func newSim(a *cli.App) *cobra.Command {
 
 	d.bind(cmd, sweepCommand)
 	cmd.Flag("scheme").Usage += "; " + listUsage
-	cmd.Flag("tolerate-dropouts").Usage = "hospitals that may be offline at a time (default: as in a real federation); " + listUsage
+	cmd.Flag("tolerate-dropouts").Usage += "; " + listUsage
 	cmd.Flag("mode").Usage = "sim, or virtual for real nodes in virtual time (default sim)"
 
 	flags := cmd.Flags()

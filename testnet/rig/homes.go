@@ -6,6 +6,7 @@ import (
 
 	"consilium/node"
 	"consilium/node/identity"
+	"consilium/node/invitation"
 	"consilium/node/roster"
 	"consilium/paillier"
 	"consilium/protocol"
@@ -62,9 +63,11 @@ func SignedRoster(federation string, members []Member, t protocol.Thresholds, ke
 	return r, err
 }
 
-// MaxDropouts returns the thresholds of n honest hospitals with as many dropouts as the named scheme tolerates.
-func MaxDropouts(n int, name string) protocol.Thresholds {
-	return protocol.Thresholds{Parties: n, Dropouts: max(0, scheme.MostDropouts(name, n, 0))}
+// Founded returns the thresholds that `found` gives n hospitals of which some are Byzantine, with fewer dropouts if the named scheme
+// requires that.
+func Founded(n, liars int, name string) protocol.Thresholds {
+	dropouts := min(invitation.DefaultDropouts(n, liars), scheme.MostDropouts(name, n, liars))
+	return protocol.Thresholds{Parties: n, Liars: liars, Dropouts: max(0, dropouts)}
 }
 
 // Loopback is the listen address of a node that takes any free port.

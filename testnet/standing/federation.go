@@ -154,8 +154,7 @@ func foundFor(ctx context.Context, dir, program string, tables []Table, liars, d
 		})
 	}
 
-	t := rig.MaxDropouts(len(members), schemeName)
-	t.Liars = liars
+	t := rig.Founded(len(members), liars, schemeName)
 	if dropouts >= 0 {
 		t.Dropouts = dropouts
 	}

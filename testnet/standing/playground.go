@@ -163,7 +163,7 @@ func (f Playground) addHelpers(all []Table) ([]Table, error) {
 		}
 	}
 
-	t := rig.MaxDropouts(len(all), f.Scheme)
+	t := rig.Founded(len(all), 0, f.Scheme)
 	t.Dropouts = *cmp.Or(f.Settings.Dropouts, &t.Dropouts)
 	if err = t.ValidateFederation(); err == nil {
 		_, err = s.Settle(t)
