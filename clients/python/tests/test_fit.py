@@ -195,7 +195,7 @@ class Modes(unittest.TestCase):
         packed, modes = self.train(transfer_model().eval())
         self.assertEqual(modes, (True, True))
         self.assertRegex("".join(packed["faults"]), r"BatchNorm.*keeps pretrained statistics")
-        self.assertNotIn("group", "".join(packed["faults"]))
+        self.assertTrue(packed["needs_norm"])
 
     def test_group_norm_says_what_it_destroys(self):
         for model, want in [(transfer_model(), "^[^|]*discards the running statistics[^|]*$"),
