@@ -116,9 +116,3 @@ func TestAPrivateDemonstrationSaysWhatItCost(t *testing.T) {
 		t.Error(text)
 	}
 }
-
-func TestADemoClaimsNoPrivacyThatDoesNotHold(t *testing.T) {
-	if text, want := (&TrainPrivacy{Epsilon: 3, isVoid: true}).Text(), "No differential privacy"; !strings.HasPrefix(text, want) {
-		t.Errorf("got %v, want it to begin with %q", text, want)
-	}
-}

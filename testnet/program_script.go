@@ -41,10 +41,7 @@ func (r *manifestReader) readsFolders() bool {
 
 // folderCohort returns hospitals that have folders in place of tables.
 func (r *manifestReader) folderCohort() (*cohort.Cohort, error) {
-	switch {
-	case r.Study.Privacy != nil:
-		return nil, errors.New("differential privacy has to know each example's patient, and a folder does not say that: use a table")
-	case r.Study.Dictionary != "" || r.Split != "":
+	if r.Study.Dictionary != "" || r.Split != "" {
 		return nil, errors.New("the program reads folders, to which no dictionary or split applies: leave that out")
 	}
 	names, err := cohort.FolderNames(r.tableFiles())

@@ -48,7 +48,7 @@ func (x *programTraining) audit(ctx context.Context) (*trainer.Plan, error) {
 		return nil, context.Cause(ctx)
 	}
 
-	if err := cmp.Or(x.refusalOf(plan.Bundle), plan.CheckDifferences()); err != nil {
+	if err := cmp.Or(x.refusalOf(plan.Bundle), plan.CheckDifferences(), plan.CheckSensitivity()); err != nil {
 		return nil, &input.Error{Cause: err}
 	}
 	return &plan, nil

@@ -38,5 +38,5 @@ func TestARehearsalGivesEachHospitalItsFolder(t *testing.T) {
 	}
 	w.expect(w.run(exitInput, "demo"+line+" --reads data"), "only its packed files", "train.py and counting.py")
 	w.expect(w.run(exitInput, "demo"+line+" --reads /data"), "absolute path")
-	w.expect(w.run(exitInput, "demo"+line+" --reads ../data --privacy 1"), "a folder does not say")
+	w.expect(w.run(exitInput, "demo"+line+" --reads ../data --privacy 1"), "needs a program that calls consilium.fit")
 }

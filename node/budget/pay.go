@@ -147,7 +147,7 @@ func (b Bill) pay(home string, line record.Event) error {
 	if err != nil {
 		return err
 	}
-	if err := a.refuse(b.Study, b.Charge); err != nil {
+	if err := a.refuse(b.Study, b.Charge); err != nil && l.stated[b.Hash] <= 1 {
 		return err
 	}
 	return b.append(l, line)
@@ -164,6 +164,8 @@ func (b Bill) append(l *ledger, e record.Event) error {
 	case c.Steps > 0:
 		e.Rho = c.Rho
 		e.Sampled = &record.Sampled{Steps: c.Steps, Sampling: c.Sampling, Multiplier: c.Multiplier, Epsilon: privacy.Compose(Delta, c)}
+		e.Sampled.PerExample = b.PerExample
+		e.Examples = l.stated[b.Hash]
 	default:
 		paid, _ := l.charged(b.Hash)
 		e.Rho = c.Rho

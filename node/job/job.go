@@ -272,13 +272,17 @@ var errRepeatedPatients = errors.New("differential privacy protects one row at a
 // checkBudget refuses noise that would cost this hospital's patients more than their budget allows. A study that has been charged
 // already passes.
 func (j *Job) checkBudget() error {
-	if j.Study.Privacy == nil || j.Together || j.Helps() {
+	if j.Study.Privacy == nil || j.Together || j.Helps() || j.NeedsStatement() { // see CheckStatement
 		return nil
 	}
 	// Noise that is sized for one row does not cover a patient with several. A study that has begun keeps its rows and is not stopped.
 	if j.repeats && !j.began && !j.Study.Samples() { // DP-SGD clips all rows of a patient together
 		return errRepeatedPatients
 	}
+	return j.afford()
+}
+
+func (j *Job) afford() error {
 	if paid, err := budget.Paid(j.Home, j.dir()); err != nil || paid {
 		return err
 	}
@@ -287,7 +291,7 @@ func (j *Job) checkBudget() error {
 
 // Bill returns what the whole study costs this hospital's patients.
 func (j *Job) Bill() budget.Bill {
-	return budget.Bill{Study: j.Study.Name, Patients: j.charged, Charge: j.Study.Charge()}
+	return budget.Bill{Study: j.Study.Name, Patients: j.charged, Charge: j.Study.Charge(), PerExample: j.Study.ProtectsExamples()}
 }
 
 // withoutReturning returns the rows that the study may use. A private one leaves out the patients who have returned from an earlier cohort.

@@ -42,6 +42,9 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 		Accept: r.PostForm["accept"], Note: oneLine(r.PostFormValue("note")),
 		Folder: strings.TrimSpace(r.PostFormValue("folder")),
 	}
+	if most := r.PostFormValue("examples"); most != "" {
+		reply.Accept = append(reply.Accept, service.Examples(most))
+	}
 	before, err := p.service.Look(r.Context(), hash)
 	isConsent := err == nil && before.Held // which is recorded although the study has been approved
 	listed, err := p.service.Answer(r.Context(), hash, reply)

@@ -93,7 +93,8 @@ const pilot = "name = \"pilot\"\npurpose = \"<script>alert(1)</script>\"\ntask =
 // propose has the other hospital propose a study, and waits until it is here.
 func (h *house) propose(files map[string][]byte, person string) (id string) {
 	h.t.Helper()
-	shown, err := service.NewClient(h.proposer).Propose(h.t.Context(), service.Wanted{Person: person, Files: files, Accept: []string{service.Exact}})
+	accept := []string{service.Exact, service.Examples("1")}
+	shown, err := service.NewClient(h.proposer).Propose(h.t.Context(), service.Wanted{Person: person, Files: files, Accept: accept})
 	require.NoError(h.t, err)
 
 	await.Until(h.t, "the study and its documents have arrived", func() bool {

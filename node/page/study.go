@@ -35,7 +35,8 @@ type studyView struct {
 	OverBudget          string   // why the privacy budget does not cover the study, or empty
 	Weigh               []string
 	Reveals             []revealed
-	Consents            []service.Consent // other than Reveals
+	Consents            []service.Consent // other than Reveals and Examples
+	Examples            string            // asks for the most examples of one patient, or is empty
 	Earlier             []earlier
 	Documents           []documentView
 	Decisions           []saidView
@@ -148,6 +149,8 @@ func (p *Server) view(f *service.Shown) studyView {
 	for _, c := range f.Consents {
 		if c.Code == service.Reveals(c.Hospital) {
 			v.Reveals = append(v.Reveals, p.revealed(c))
+		} else if c.Code == service.AskedExamples {
+			v.Examples = c.Text
 		} else {
 			v.Consents = append(v.Consents, c)
 		}
@@ -159,7 +162,9 @@ func (p *Server) view(f *service.Shown) studyView {
 		v.Starts = fmt.Sprintf("The study starts when %s of %s hospitals have approved it.", words.Number(f.Needs),
 			words.Number(len(f.Decisions)))
 	}
-	if f.Held {
+	if f.Held && v.Examples != "" {
+		v.Starts = "The record lacks your statement, as after a restore. The study waits until you approve it again."
+	} else if f.Held {
 		v.Starts = "Another study of these patients has run since your approval. This one waits until you approve it again."
 	}
 

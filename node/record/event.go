@@ -37,6 +37,7 @@ type Event struct {
 	Epsilon  float64          `json:"epsilon,omitempty"`   // of the study's Rho so far, at the budget's δ, for people
 	Sums     []string         `json:"sums,omitempty"`      // names of the noise that Rho pays for
 	Sampled  *Sampled         `json:"sampled,omitempty"`   // what a training by DP-SGD costs beside Rho
+	Examples int              `json:"examples,omitempty"`  // the most that one patient has, as a person has stated
 	Reserved float64          `json:"reserved,omitempty"`  // the ρ that a training of Hospital may pay in its steps, until it ends
 	Cohorts  []int            `json:"cohorts,omitempty"`   // of patients, whose budgets are spent; none: all so far
 	Before   string           `json:"before,omitempty"`    // SHA-256 of a table that stands for the patients before a new cohort
@@ -59,6 +60,8 @@ type Sampled struct {
 	Sampling   float64 `json:"sampling"`
 	Multiplier float64 `json:"noise_multiplier"`
 	Epsilon    float64 `json:"epsilon"` // of the whole study at the budget's δ, for people
+
+	PerExample bool `json:"per_example,omitempty"` // a script's examples have taken the place of patients
 }
 
 // Clean makes every text printable.

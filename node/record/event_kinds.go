@@ -7,6 +7,7 @@ const (
 	Asked    Kind = "asked"    // a study was proposed: Hospital, Person, Purpose; if it arrives late, also its Roster or a Reason
 	Answered Kind = "answered" // by Hospital and Person: Answer, Reason, Shown; of its own yes also Table, Rows, Counts
 	Lifted   Kind = "lifted"   // a disclosure rule of this hospital or its hold on a program, What, was switched off by Person, for Reason
+	Stated   Kind = "stated"   // by Person: the most Examples of one patient in a study whose epsilon protects examples
 	Began    Kind = "began"    // a study: Table, Rows, RowsUsed, Counts, Columns
 	Cost     Kind = "cost"     // a study with noise has paid Rho for each patient of Cohorts, or has Reserved its cost
 	Cohort   Kind = "cohort"   // Person declared that Table has new patients: Cohorts, Before, and Counts with the new ones as Used
@@ -29,5 +30,5 @@ const TrainingStep = "a step of the model"
 
 var kinds = []Kind{
 	Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Removed, Page, Torn,
-	Adopted, Restored, Members, Cohort,
+	Adopted, Restored, Members, Cohort, Stated,
 }

@@ -33,7 +33,7 @@ func findGap(lines []Event, hospital string) (found time.Time) {
 			continue
 		case l.Kind == Started, l.Kind == Stopped:
 			continue
-		case l.Kind == Cost, l.Kind == Adopted, l.Kind == Removed: // a home also writes these about a study that it has forgotten
+		case l.Kind == Cost, l.Kind == Stated, l.Kind == Adopted, l.Kind == Removed: // a home also writes these about a study that it has forgotten
 			continue
 		case l.Kind == Asked:
 			isProposed = true

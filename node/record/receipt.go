@@ -13,24 +13,25 @@ import (
 
 // studyEvents collects the events of one study, for its receipt.
 type studyEvents struct {
-	name     string
-	hospital string   // the record's hospital
-	hash     string   // of the study
-	proposer string   // the hospital; empty if the record lacks the proposal
-	first    int      // the study's first line in the record, from 1
-	last     int      // and its last
-	answers  []Event  // of all hospitals
-	reveals  []string // hospitals whose own totals the study shows
-	began    Event
-	ended    Event
-	sums     traffic // rounds that revealed a sum
-	rest     traffic // rounds that revealed none
-	steps    Steps   // of both kinds
-	rho      float64 // the study's cost in zero-concentrated differential privacy; 0 without noise
-	epsilon  float64 // the same as ε; releases up to 0.5.0 recorded it only for trainings on sampled batches
-	records  bool    // secret shares of patients' records have left the hospital
-	trains   bool    // a round has summed updates of a model
-	isSummed bool    // a total includes this hospital's numbers
+	name         string
+	hospital     string   // the record's hospital
+	hash         string   // of the study
+	proposer     string   // the hospital; empty if the record lacks the proposal
+	first        int      // the study's first line in the record, from 1
+	last         int      // and its last
+	answers      []Event  // of all hospitals
+	reveals      []string // hospitals whose own totals the study shows
+	began        Event
+	ended        Event
+	sums         traffic // rounds that revealed a sum
+	rest         traffic // rounds that revealed none
+	steps        Steps   // of both kinds
+	rho          float64 // the study's cost in zero-concentrated differential privacy; 0 without noise
+	epsilon      float64 // the same as ε; releases up to 0.5.0 recorded it only for trainings on sampled batches
+	isPerExample bool
+	records      bool // secret shares of patients' records have left the hospital
+	trains       bool // a round has summed updates of a model
+	isSummed     bool // a total includes this hospital's numbers
 
 	restored    time.Time // when the home was restored, if that may have lost lines of this study
 	interrupted time.Time // when the node started after a crash or a full disk, if that may have cost the line of a round
@@ -120,6 +121,7 @@ func (c *studyEvents) add(e Event) {
 	c.rho += e.Rho
 	if e.Sampled != nil {
 		c.epsilon += e.Sampled.Epsilon
+		c.isPerExample = e.Sampled.PerExample
 	} else if e.Epsilon > 0 {
 		c.epsilon = e.Epsilon
 	}
@@ -172,7 +174,10 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 	}
 
 	b.WriteString("\n\n" + c.describeSent())
-	if c.epsilon > 0 {
+	if c.isPerExample {
+		fmt.Fprintf(&b, " The totals have noise in them that hides each example, at a cost of epsilon = %.2f. "+
+			"A patient with several examples is protected less.", c.epsilon)
+	} else if c.epsilon > 0 {
 		fmt.Fprintf(&b, " The totals have noise in them that hides each patient, at a cost of epsilon = %.2f.", c.epsilon)
 	} else if c.rho > 0 {
 		fmt.Fprintf(&b, " The totals have noise in them that hides each patient, at a cost of rho = %.4f.", c.rho)

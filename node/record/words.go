@@ -22,6 +22,8 @@ func (e Event) Sentence() string {
 	case Lifted:
 		return fmt.Sprintf("%s switched off the rule%s for "+
 			"%s%s", orSomebody(e.Person), quoted(" ", e.What), e.Study, endWithQuote(e.Reason))
+	case Stated:
+		return e.stated()
 	case Began:
 		return e.began()
 	case Cost:
@@ -88,8 +90,22 @@ func (e Event) reveals(text string) string {
 	return fmt.Sprintf(text, words.And(words.Names(e.Reveals))+"'s own totals")
 }
 
+func (e Event) stated() string {
+	text := fmt.Sprintf("%s stated that a patient has at most %s in %s.", orSomebody(e.Person), words.Count(e.Examples, "example"), e.Study)
+	if e.Examples > 1 {
+		text += " They accept that such a patient is protected less."
+	}
+	return text
+}
+
 func (e Event) cost() string {
 	text := fmt.Sprintf("Noise protects each patient in %s.", e.Study)
+	if e.Sampled != nil && e.Sampled.PerExample {
+		text = fmt.Sprintf("Noise protects each example in %s.", e.Study)
+	}
+	if e.Examples > 1 {
+		return text + " A patient with several examples is protected less, so the privacy budget does not count it."
+	}
 	if e.Reserved > 0 {
 		return text + fmt.Sprintf(" It reserves rho = %.4f of this hospital's privacy budget, and pays for each step that it sends.", e.Reserved)
 	}

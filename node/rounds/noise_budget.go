@@ -67,5 +67,12 @@ func (g guard) Pay(a driver.Attempt) error {
 func (p *part) bill() (budget.Bill, error) {
 	s := p.Study
 	table, err := p.Sums.content()
-	return budget.Bill{Study: s.Name, Hash: cmp.Or(p.Recorded, s.Hash()).String(), Table: table, Patients: p.Patients, Charge: s.Charge()}, err
+	return budget.Bill{
+		Study:      s.Name,
+		Hash:       cmp.Or(p.Recorded, s.Hash()).String(),
+		Table:      table,
+		Patients:   p.Patients,
+		Charge:     s.Charge(),
+		PerExample: s.ProtectsExamples(),
+	}, err
 }

@@ -144,7 +144,11 @@ func describeNoise(j *job.Job) (long, short string) {
 		if err != nil {
 			return err.Error(), err.Error()
 		}
-		text := fmt.Sprintf("This study has epsilon = %v, and its cost so far is counted.\n%s", j.Study.Privacy.Epsilon, balance)
+		cost := ", and its cost so far is counted"
+		if j.Study.ProtectsExamples() { // the balance says if it is not counted
+			cost = " for each example"
+		}
+		text := fmt.Sprintf("This study has epsilon = %v%s.\n%s", j.Study.Privacy.Epsilon, cost, balance)
 		return text, text
 	}
 	long, short, err := j.Bill().Describe(j.Home)

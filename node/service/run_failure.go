@@ -156,7 +156,7 @@ func (s *Service) outageOf(study *proposal.Study) error {
 // retryProgram lets a study that waits for this hospital's program or consent restart, with the present settings and without its backoff.
 func (s *Service) retryProgram(study *proposal.Study) {
 	life := s.lifeOf(study)
-	if err := life.Failure().Err; s.outageOf(study) == nil && !isOutage(err) && !errors.Is(err, errLacksConsent) {
+	if err := life.Failure().Err; s.outageOf(study) == nil && !isOutage(err) && !awaitsApproval(err) {
 		return
 	}
 

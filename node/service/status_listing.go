@@ -250,7 +250,7 @@ func (s *Service) listProgress(e *catalogue.Entry, c condition.Condition, failur
 	}
 
 	l.Troubled = failure.Err != nil
-	l.Held = errors.Is(failure.Err, errLacksConsent)
+	l.Held = awaitsApproval(failure.Err)
 	l.Unwritten = failure.Unwritten
 	l.Activity = s.activityOf(study, *l, c)
 }

@@ -54,7 +54,7 @@ func (s *Study) Brief(m Members) Brief {
 		b.Seen = append(b.Seen, s.describePopulation(m))
 	}
 	if s.Privacy != nil {
-		b.Seen = append(b.Seen, "All of these numbers contain noise (differential privacy). It limits what anybody can learn about one patient.")
+		b.Seen = append(b.Seen, "All of these numbers contain noise (differential privacy). It limits what anybody can learn about one "+s.unit()+".")
 	}
 	if s.isAdaptive() {
 		b.Seen = append(b.Seen, "With too few patients, the study ends early, and pays only for what it has sent.")

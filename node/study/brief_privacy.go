@@ -12,11 +12,15 @@ import (
 
 // briefDPSGD adds what differential privacy covers in a training by DP-SGD, and what it does not.
 func (s *Study) briefDPSGD(m Members, b *Brief) {
+	unit := s.unit()
+	if s.ProtectsExamples() {
+		b.caution(privacy.PerExample(s.Privacy.Epsilon)...)
+	}
 	if s.Kind() == Program {
 		if s.Start != "" {
 			b.caution("The noise does not hide what the first model already knows about your patients.")
 		}
-		b.caution("The noise protects a patient only if the program treats each patient separately.",
+		b.caution("The noise protects only if the program treats each "+unit+" separately.",
 			"It fails if the program mixes patients' data before the training, or reads their data into the model.")
 	}
 	colluders := max(1, s.Colluders)
@@ -27,9 +31,9 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 	guarantee := s.describeGuarantee()
 	lines := []string{
 		guarantee + ", by DP-SGD.",
-		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training patients.", c.Steps, 100*c.Sampling),
-		fmt.Sprintf("What one patient adds to a step is cut back to the length clip = %v.", s.clipNorm()),
-		fmt.Sprintf("The noise is at least %v times the most that one patient adds to a step.", c.Multiplier),
+		fmt.Sprintf("At most %d steps, each with a secret random %.3g %% of the training %ss.", c.Steps, 100*c.Sampling, unit),
+		fmt.Sprintf("What one %s adds to a step is cut back to the length clip = %v.", unit, s.clipNorm()),
+		fmt.Sprintf("The noise is at least %v times the most that one %s adds to a step.", c.Multiplier, unit),
 	}
 	if s.isAdaptive() {
 		b.Seen = append(b.Seen, s.describeAdaptiveNeed(m)...)
@@ -47,15 +51,14 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 
 func (s *Study) describeGuarantee() string {
 	p := s.Privacy.Stated()
-	return fmt.Sprintf("Epsilon = %v and delta = %v for each patient", p.Epsilon, p.Delta)
+	return fmt.Sprintf("Epsilon = %v and delta = %v for each %s", p.Epsilon, p.Delta, s.unit())
 }
 
 // noiseLimits says whom and what epsilon does not cover in any private study.
 func (s *Study) noiseLimits() []Risk {
 	less := "is protected less"
 	if s.Charge().Steps == 0 { // twice the sensitivity costs four times ρ; sampled steps have no such rule
-		delta := s.Privacy.Stated().Delta
-		less += fmt.Sprintf(" (epsilon = %.1f)", max(0.1, privacy.Epsilon(4*privacy.Rho(s.Privacy.Epsilon, delta), delta)))
+		less += fmt.Sprintf(" (epsilon = %.1f)", max(0.1, s.Privacy.Stated().OfGroup(2)))
 	}
 
 	risks := []Risk{{
@@ -64,6 +67,9 @@ func (s *Study) noiseLimits() []Risk {
 			"If no column of your table identifies patients, the noise protects each row, and not each person. Your data team can name that column.",
 		Short: "A person at two hospitals, or in two unlinked rows, " + less + ".",
 	}}
+	if s.ProtectsExamples() { // no column of the table would change that
+		risks = []Risk{newRisk(beyondNoise, "A person who is a patient at two of the hospitals "+less+".", "")}
+	}
 	if s.Variables() != nil {
 		risks = append(risks, Risk{
 			Topic: beyondNoise,

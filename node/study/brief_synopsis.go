@@ -123,7 +123,7 @@ func (s *Study) describeProtection(m Members, b Brief) []string {
 		if p.Delta != 0 && p.Delta != DefaultDelta {
 			guarantee += fmt.Sprint(", delta = ", p.Delta)
 		}
-		lines = append(lines, "Noise limits what they reveal about one patient (differential privacy, "+guarantee+").")
+		lines = append(lines, "Noise limits what they reveal about one "+s.unit()+" (differential privacy, "+guarantee+").")
 	}
 	return lines
 }

@@ -53,7 +53,7 @@ func TestAScalerIsCheckedWithTheStudyAndShownToApprovers(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		withProgram:                            "their exact average",
-		withProgram + withEpsilon:              "cannot be combined with consilium.StandardScaler",
+		withProgram + withEpsilon:              "StandardScaler(bounds=",
 		"test_fraction = 0.33\n" + withProgram: "leave out test_fraction",
 	} {
 		s, err := Parse([]byte("name = 'a'\ndictionary = 'd.toml'\n"+text), files)

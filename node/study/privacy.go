@@ -135,3 +135,11 @@ func (s *Study) Charge() privacy.Charge {
 // Samples reports whether the study trains a program or a network with differential privacy. All but a regression with adaptive = TRUE
 // use DP-SGD, on secret random samples of the patients.
 func (s *Study) Samples() bool { return s.sampled != nil }
+
+// ProtectsExamples reports whether the study's epsilon covers each example of a script, and not each patient.
+func (s *Study) ProtectsExamples() bool {
+	return s.Privacy != nil && s.external != nil && s.external.bundle.ProtectsExamples()
+}
+
+// unit returns the noun for what the study's epsilon protects.
+func (s *Study) unit() string { return privacy.Unit(s.ProtectsExamples()) }

@@ -56,5 +56,5 @@ func (s *Study) adviseOnChoice() string {
 	if s.Kind().OnShares() {
 		return "A training on secret shares cannot have --privacy. " + exact
 	}
-	return "To protect each patient, add --privacy 3 (epsilon = 3 below [privacy] in a study file, privacy=3 in Python and R). " + exact
+	return "For differential privacy, add --privacy 3 (epsilon = 3 below [privacy] in a study file, privacy=3 in Python and R). " + exact
 }

@@ -148,3 +148,16 @@ func TestHelpersCountInTheQuorumAndNeitherAsPatientsNorAsNoise(t *testing.T) {
 		}
 	}
 }
+
+func TestAPrivateProgramThatMixesPatientsIsRefused(t *testing.T) {
+	mixing := "faults = ['It scales by its own rows. [mixes-patients]']\n" + clippingProgram
+	for _, isStored := range []bool{false, true} {
+		s, err := parsePrivateProgram("", withEpsilon, mixing)
+		require.NoError(t, err)
+		s.file.stored = isStored
+		if _, err = s.Settle(protocol.Thresholds{Parties: 4, Dropouts: 1}); (err == nil) != isStored ||
+			err != nil && !strings.Contains(err.Error(), "its own rows") {
+			t.Errorf("stored = %t: got %v", isStored, err)
+		}
+	}
+}

@@ -269,13 +269,14 @@ func (t *Trainer) checkBeforePooling() error {
 	cfg.isTrial = true
 	start := t.firstFrame()
 	start.Study += "-placeholders"
-	p, _, err := t.startAndCompare(ctx, cfg, start)
+	p, model, err := t.startAndCompare(ctx, cfg, start)
 	if err != nil {
 		return err
 	}
 
 	p.kill()
 	t.isChecked = true
+	t.checked = model.Scalers
 	return nil
 }
 
@@ -286,7 +287,11 @@ func (p *Plan) noisyPoolingBlock() block {
 	return block{
 		length: scale.Length,
 		encode: func(t *update, v protocol.Vector) error {
-			p.encodeSaturating(v, scale, p.pooling.NoisyPart(scale, t.trainingRows))
+			part := p.pooling.NoisyPart(scale, t.trainingRows)
+			if p.options.PerExample {
+				part[0] = float64(t.examples)
+			}
+			p.encodeSaturating(v, scale, part)
 			return nil
 		},
 		apply: func(next state, sum protocol.Vector) error {

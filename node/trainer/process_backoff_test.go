@@ -124,12 +124,13 @@ func TestACrashIsAwaitedOnceASumHasHadTheProgramsAnswers(t *testing.T) {
 	}{
 		{&Plan{}, 1},
 		{&Plan{Settings: Settings{Validate: true}}, 2},
+		{&Plan{dp: &dpsgd{}}, 2}, // the program has no part in a private count
 	} {
 		for step := range 3 {
 			s := state{head: make([]byte, 8*headMetrics)}
 			s.setHead(headStep, uint64(step))
 			if got := c.plan.isProvenBy(s); got != (step >= c.from) {
-				t.Errorf("validate = %t, step %d: got %t", c.plan.Validate, step, got)
+				t.Errorf("validate = %t, private = %t, step %d: got %t", c.plan.Validate, c.plan.dp != nil, step, got)
 			}
 		}
 	}

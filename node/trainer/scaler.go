@@ -141,29 +141,35 @@ func (c scalerColumns) variancesBlock(means []float64) block {
 		encodeWide(v, float64(own.Count)*(own.Variance+float64(offset*offset)))
 	}
 	return c.columnsBlock(wideWords, encode, func(next state, sums []protocol.Vector) error {
-		prepared := decodePreprocessing(next.section(sectionPreprocessing))
-		prepared.Scalers = make([][]scaledColumn, len(c))
-		i := 0
-		for scaler, names := range c {
-			for _, name := range names {
-				count, mean := means[2*i], means[2*i+1]
-				variance := decodeWide(sums[i]) / max(count, 1)
-				if variance < 0 {
-					return model.ErrFalseUpdate
-				}
-				if math.Sqrt(variance) < 1e-14*math.Abs(mean) { // only the rounding of a constant's mean
-					variance = 0
-				}
-				prepared.Scalers[scaler] = append(prepared.Scalers[scaler], scaledColumn{name, int64(count), mean, variance})
-				i++
-			}
+		if slices.ContainsFunc(sums, func(sum protocol.Vector) bool { return decodeWide(sum) < 0 }) {
+			return model.ErrFalseUpdate
 		}
-
-		next.setSection(sectionPreprocessing, prepared.encode())
+		next.setScalers(c, func(i int, name string) scaledColumn {
+			count, mean := means[2*i], means[2*i+1]
+			variance := decodeWide(sums[i]) / max(count, 1)
+			if math.Sqrt(variance) < 1e-14*math.Abs(mean) { // only the rounding of a constant's mean
+				variance = 0
+			}
+			return scaledColumn{name, int64(count), mean, variance}
+		})
 		next.setSection(sectionScalerMeans, nil)
 		next.setSection(sectionPoolingSet, nil)
 		return nil
 	})
+}
+
+// setScalers completes the preprocessing. figures gets the number of a column among those of all scalers.
+func (s state) setScalers(c scalerColumns, figures func(i int, name string) scaledColumn) {
+	prepared := decodePreprocessing(s.section(sectionPreprocessing))
+	prepared.Scalers = make([][]scaledColumn, len(c))
+	i := 0
+	for scaler, names := range c {
+		for _, name := range names {
+			prepared.Scalers[scaler] = append(prepared.Scalers[scaler], figures(i, name))
+			i++
+		}
+	}
+	s.setSection(sectionPreprocessing, prepared.encode())
 }
 
 // No dictionary bounds a scaler's columns, so their totals take six digits to the base analysis.Limit, of which two are fractional.

@@ -32,6 +32,10 @@ type ownColumn struct {
 	IsDominated bool `json:"dominated"` // one row has nearly all of the sum of squares
 	Differing   *int `json:"differing"` // rows, from the most similar column of an earlier scaler; nil if none is similar
 
+	// A scaler with bounds sets these. Bounded has the sums of the values' parts, as nnet.Summary defines them for a noisy sum.
+	Bounds  *[2]float64 `json:"bounds"`
+	Bounded [3]float64  `json:"bounded"`
+
 	differs bool // the program has another column here than when it was packed
 }
 

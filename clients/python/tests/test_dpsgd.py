@@ -52,6 +52,64 @@ def expected(model, sample=SAMPLE, weight=None):
     return total.numpy()
 
 
+class Unreadable(TensorDataset):
+    broken = ()
+
+    def __getitem__(self, index):
+        if index in self.broken:
+            raise OSError("no such scan")
+        return super().__getitem__(index)
+
+
+def request(sample):
+    return [{"private": dict(sample=sample, clip=CLIP, metrics=["loss"])}]
+
+
+class OwnExamples(unittest.TestCase):
+    def test_each_example_is_clipped_where_patients_are_unknown(self):
+        model, sample = network(), [0, *range(10, 28)]
+        want = expected(model, [PATIENTS[row] for row in sample])  # these patients have one row each
+        (packed, update), _ = run(lambda: consilium.fit(model, TensorDataset(X[:28], Y[:28]), test=TensorDataset(X[28:], Y[28:])),
+                                  request(sample), per_example=True, **TABLE)
+        self.assertEqual((packed["per_patient"], packed["per_example"], update["tested"]), ("yes", [28, 12], 12))
+        np.testing.assert_allclose(update["values"][:-12], want, atol=1e-5)
+
+    def test_known_patients_stay_the_unit_unless_the_pack_says_otherwise(self):
+        def program():
+            consilium.fit(network(), TensorDataset(X[:30], Y[:30]), test=TensorDataset(X[30:], Y[30:]))
+        for inspect, want in (True, None), (False, [30, 10]):
+            self.assertEqual(run(program, [], inspect=inspect, per_example=True, **TABLE)[0][0]["per_example"], want)
+
+    def test_a_scaler_sums_bounded_parts_of_one_row_for_each_example(self):
+        def pack(x, bounds):
+            def program():
+                consilium.StandardScaler(bounds=bounds).fit(x)
+                consilium.fit(network(), TensorDataset(X[:30], Y[:30]), test=TensorDataset(X[30:], Y[30:]))
+            return run(program, [], per_example=True, pools_scalers=True, **TABLE)[0][0]
+
+        packed = pack([[40], [60], [999], [np.nan]], (20, 100))
+        column = packed["scalers"][0]["columns"][0]
+        self.assertEqual((packed["per_example"], column["bounds"], column["bounded"]), ([30, 10], [20, 100], [3, 0.5, -0.5]))
+        self.assertEqual(pack(X.reshape(-1, 2), (-9, 9))["per_patient"], "scaled parts")
+        for bounds, said in ((-9, X.numpy().max(0)), "extremes"), ((1, 1), "low"), (([0, 0], 1), "lists of 4"), ((0, np.inf), "finite"):
+            with self.assertRaisesRegex(SystemExit, said):
+                pack(X.numpy(), bounds)
+
+    def test_an_outage_depends_neither_on_the_sample_nor_on_a_few_patients(self):
+        def fails(examples, broken, sample, step=None):
+            data = Unreadable(X[:examples], Y[:examples])
+            data.broken = broken
+            frames, _ = run(lambda: consilium.fit(network(), data, test=TensorDataset(X[30:], Y[30:]), step=step), request(sample),
+                            inspect=False, per_example=True, metrics=["loss"])
+            return frames[1].get("fails_on_all", False)
+
+        self.assertTrue(fails(20, range(20), []))
+        self.assertTrue(fails(20, (), [1], step=lambda model, batch: model(batch[0][:, :3]).sum()))
+        self.assertTrue(fails(20, (), [1], step=lambda model, batch: model(batch[0]).sum() * np.nan))
+        self.assertFalse(fails(20, range(19), [*range(19)]))
+        self.assertFalse(fails(9, range(9), [*range(9)]))
+
+
 class ClippedSums(unittest.TestCase):
     def test_a_mean_with_its_count_is_a_weighted_loss(self):
         def step(model, batch):

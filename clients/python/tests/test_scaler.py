@@ -34,7 +34,7 @@ class Scaler(unittest.TestCase):
                 self.assertNotIn(b"consilium", pickle.dumps(got))
                 self.assertIs(type(copy.deepcopy(got)), consilium.StandardScaler)
                 for scaler in got, pickle.loads(pickle.dumps(got)):
-                    self.assertEqual(vars(scaler).keys(), vars(want).keys())
+                    self.assertEqual(vars(scaler).keys() - {"bounds"}, vars(want).keys())
                     np.testing.assert_equal(scaler.n_samples_seen_, want.n_samples_seen_)
                     np.testing.assert_allclose(scaler.transform(table), want.transform(table))
 

@@ -32,9 +32,11 @@ type start struct {
 		Everywhere     bool // not only at At
 		InCopy         bool // only in the copy that trains alone
 		WithoutMetrics bool
-		Alone          bool // only At has examples
-		Clips          bool // it stands for consilium.fit, which can train with differential privacy
-		OldLibrary     bool // with Clips, it names no release
+		Alone          bool   // only At has examples
+		Clips          bool   // it stands for consilium.fit, which can train with differential privacy
+		OldLibrary     bool   // with Clips, it names no release
+		Examples       int    // with Clips: unless 0, so many training examples of its own stand for patients
+		Needs          string // with Clips: a file without which it fails on all patients
 
 		Script string // it stands for a script with a loop, which "saves", "fails" after fit, or "reshuffles" at each launch
 		Awaits string // a file without which a script does not start
@@ -82,6 +84,9 @@ func Serve() {
 	}
 	if s.Settings.Clips {
 		metrics += `,"method":"fit","per_patient":"yes"`
+		if s.Settings.Examples > 0 {
+			metrics += fmt.Sprintf(`,"per_example":[%d,0]`, s.Settings.Examples)
+		}
 		if !s.Settings.OldLibrary {
 			metrics += `,"library":"0.6.0"`
 		}
@@ -116,6 +121,10 @@ func Serve() {
 			}
 			fmt.Printf(`{"type":"prediction","bytes":%d}`+"\n", len(predictions))
 			os.Stdout.Write(predictions)
+			continue
+		}
+		if _, err := os.Stat(s.Settings.Needs); s.Settings.Needs != "" && err != nil {
+			fmt.Println(`{"type":"update","round":`, r.Round, `,"fails_on_all":true}`)
 			continue
 		}
 		if r.Private != nil {

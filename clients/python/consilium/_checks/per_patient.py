@@ -13,9 +13,11 @@ from .._fit.dpsgd import Clipper, Part, indices_by_patient
 from .._fit.learner import Learner
 from .._node import seeds
 from .._node.arrays import array
+from .._node.notes import noted
 
 MIN_PATIENTS = 8
 MAX_PATIENTS = 128  # who are tried until one has a gradient
+MAX_SCALED_ROWS = 1.5  # for each example; a script may drop some rows after it has scaled them
 TOLERANCE = 1e-4  # relative; a GPU does not repeat its sums exactly
 
 
@@ -29,6 +31,9 @@ def try_patients(learner: Learner, clipper: Clipper, modules: Sequence[torch.nn.
         return
     if any(isinstance(layer, torch.nn.modules.batchnorm._BatchNorm) and layer.training for layer in model.modules()):
         found["per_patient"] = "statistics"
+        return
+    if any(fit["rows"] > MAX_SCALED_ROWS * (len(learner.learn) + len(learner.test)) for fit in noted.scaler_inputs):
+        found["per_patient"] = "scaled parts"
         return
 
     before, trial = _checksums(modules), _Trial(learner, clipper)
@@ -44,7 +49,7 @@ class _Trial:
         self.errors: list[str] = []
 
     def run(self) -> str:
-        patients = list(indices_by_patient(self._learner.learn).values())[:MAX_PATIENTS]
+        patients = list(indices_by_patient(self._learner.learn, MAX_PATIENTS).values())
         negligible = TOLERANCE * self._norm_of_batch(patients[:MIN_PATIENTS])
 
         witness: Optional[tuple[list[int], list[Part], torch.Tensor]] = None  # a patient with a gradient, and that gradient
@@ -90,7 +95,7 @@ class _Trial:
     def _measure_some(self) -> None:
         """Gives the metrics their chance to leave something behind."""
         self._learner.model.eval()
-        for indices in itertools.islice(indices_by_patient(self._learner.test).values(), 2):
+        for indices in indices_by_patient(self._learner.test, 2).values():
             with contextlib.suppress(Exception, SystemExit):
                 for part in self._clipper.parts(self._learner.test, indices, 0):
                     self._learner.measure(*part)

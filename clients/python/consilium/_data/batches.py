@@ -26,7 +26,7 @@ class Examples:
                  workers: int = 0, patients: Optional[list[int]] = None, hooks: Optional[BatchHooks] = None,
                  max_batch: Optional[int] = None) -> None:
         # A Dataset of another length does not follow the table row by row, so it is unknown whose its examples are.
-        self.patients = patients if patients is not None and len(patients) == len(data) else None
+        self.patients: Optional[Sequence[int]] = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
         self.why_no_batch = ""  # the Dataset's error, if the latest call of load has returned None
         self._source, self._device, self.dtype = _Source(data, collate or default_collate), device, dtype

@@ -55,7 +55,15 @@ class StandardScaler(_Base):
     Fit it before consilium.fit or run, and to the same rows at every launch. The nodes launch the program once to sum the figures, under
     the disclosure rules. Until then the scaler has stand-ins, so its figures must not enter the model's state_dict.
 
+    With differential privacy the figures are noisy, and need bounds=(low, high): two numbers, or two lists with one for each column.
+    A value beyond them counts as the nearer bound in the figures. All hospitals read the bounds, so do not take them from your data.
+
     A fitted scaler is pickled as scikit-learn's if that is installed, and can then be loaded without this library."""
+    bounds: Any = None  # for a scaler from the pickle of an earlier release
+
+    def __init__(self, *, copy: bool = True, with_mean: bool = True, with_std: bool = True, bounds: Any = None) -> None:
+        super().__init__(copy=copy, with_mean=with_mean, with_std=with_std)
+        self.bounds = bounds
 
     def fit(self, X: Any, y: Any = None, sample_weight: Any = None) -> "StandardScaler":
         """Takes the figures of the rows that all hospitals pass to this call. y is ignored."""
@@ -65,7 +73,7 @@ class StandardScaler(_Base):
         if x.ndim != 2 or not x.shape[1]:
             raise ValueError(f"the scaler expects a 2D array with columns, got the shape {x.shape}: for one column, use reshape(-1, 1)")
 
-        columns = _pool(x, names or [""] * x.shape[1])
+        columns = _pool(x, names or [""] * x.shape[1], self.bounds)
         count, mean, variance = (np.array([column[key] for column in columns], float) for key in ("count", "mean", "variance"))
         self.n_features_in_ = x.shape[1]
         self.n_samples_seen_ = count.astype(int) if np.ptp(count) else np.int64(count[0])
@@ -85,7 +93,7 @@ class StandardScaler(_Base):
     def __reduce_ex__(self, protocol: Any) -> Any:
         if type(self) is not StandardScaler or _Base is _PlainScaler or not hasattr(self, "scale_"):
             return super().__reduce_ex__(protocol)
-        return _Base, (), {**_Base().__getstate__(), **vars(self)}
+        return _Base, (), _Base().__getstate__() | {name: value for name, value in vars(self).items() if name != "bounds"}
 
     # A copy would otherwise be made like a pickle, and its next fit would cover one hospital.
     def __copy__(self) -> "StandardScaler":
@@ -108,7 +116,7 @@ def _column_names(X: Any) -> list[str]:
     return names if all(isinstance(name, str) for name in names) else []
 
 
-def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
+def _pool(x: np.ndarray, names: list[str], bounds: Any) -> list[dict[str, Any]]:
     """Announces a fit to the node, and returns the joint figures of its columns, or stand-ins."""
     from .._node import launch  # only here, since importing it may take over standard output
     if multiprocessing.parent_process():
@@ -131,6 +139,9 @@ def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
         values = np.sort(column[~np.isnan(column)] + 0.0)  # neither the rows' order nor the sign of zero matters
         digest.update(values.tobytes())
         own.append(_summarise(name, values))
+    if bounds is not None:
+        for summary, bounded in zip(own, _sum_bounded(x, bounds, study.inspect)):
+            summary.update(bounded)
     fits.append({"columns": own, "rows": len(x), "digest": digest.hexdigest()})
 
     if not study.scalers:  # the rules are checked before there are any figures
@@ -141,6 +152,27 @@ def _pool(x: np.ndarray, names: list[str]) -> list[dict[str, Any]]:
         return joint[0]
     # The checks need inputs of a realistic size, but would take exact figures for a scaler of the hospital's own.
     return [{**column, "mean": column["mean"] + column["variance"]**0.5 / 8} for column in own]
+
+
+def _sum_bounded(x: np.ndarray, bounds: Any, is_packed: bool) -> list[dict[str, Any]]:
+    """Each column's bounds, and its sums of 1, u and 2u² − 1, where u from −1 to 1 is a value's position between them."""
+    try:
+        low, high = (np.broadcast_to(np.asarray(side, float), x.shape[1]) for side in bounds)
+        is_valid = ((-MAX_VALUE <= low) & (low < high) & (high <= MAX_VALUE)).all()
+    except (TypeError, ValueError):
+        is_valid = False
+    if not is_valid:
+        raise SystemExit(f"consilium.StandardScaler needs bounds=(low, high): two finite numbers, or two lists of {x.shape[1]}, with each "
+                         "low below its high")
+
+    for side, beyond in (low, x < low), (high, x > high):
+        if is_packed and not beyond.any() and (x == side).sum(0).min() == 1:
+            raise SystemExit("the bounds of consilium.StandardScaler are the extremes of these rows, and would reveal single patients' "
+                             "values: write wider, round numbers")
+
+    u = np.clip((x - (low + high) / 2) / ((high - low) / 2), -1, 1)
+    sums = np.stack([(~np.isnan(u)).sum(0), np.nansum(u, 0), np.nansum(2 * u * u - 1, 0)], 1)
+    return [{"bounds": [low[i], high[i]], "bounded": sums[i].tolist()} for i in range(x.shape[1])]
 
 
 def _summarise(name: str, values: np.ndarray) -> dict[str, Any]:

@@ -1,7 +1,8 @@
 """consilium.fit with differential privacy: the sum of the patients' clipped gradients, as in DP-SGD (Abadi et al., 2016).
 
 The node draws the batch, clips the metrics and adds the noise. What is computed here for one patient must depend on no other
-patient, and no patient may cause an error that the other hospitals see: whatever fails counts as zero.
+patient, and no patient may cause an error that the other hospitals see: whatever fails counts as zero. Where it is unknown whose the
+examples are, each of them takes the place of a patient.
 """
 import contextlib, functools, math, sys
 from collections.abc import Iterator, Sequence
@@ -11,10 +12,12 @@ import numpy as np
 import torch
 
 from .. import torchrun
-from .._data.batches import Examples
+from .._data.batches import Examples, describe_error
 from .._model import state
 from .._node import launch
 from .._node.arrays import array
+from .._node.notes import noted
+from .._node.start import Start
 from .._node.task import Task, auc
 from .learner import Learner, Mean, last_operation
 
@@ -22,6 +25,7 @@ MAX_VMAP_EXAMPLES = 64  # examples whose gradients torch.func computes at once, 
 MAX_VALUES = 1 << 22  # of those gradients
 CPU_PIECE = 1 << 16  # values of a gradient that are widened to float64 at once, and so stay in the processor's cache
 LOGGED_FAILURES = 10
+MIN_PROBED, MAX_PROBED = 10, 32  # patients who have to fail for an outage; with fewer, a few patients' files would decide it
 
 Part = tuple[Any, int]  # a batch with some of one patient's examples, and their number
 
@@ -35,9 +39,14 @@ class Gradient(NamedTuple):
 class Clipper:
     """Computes gradients and metrics patient by patient. Tied weights occur once in a gradient."""
 
-    def __init__(self, learner: Learner) -> None:
+    def __init__(self, learner: Learner, study: Start) -> None:
         self._learner, self._failures = learner, 0
-        self._learn, self._test = indices_by_patient(learner.learn), indices_by_patient(learner.test)
+        knows_patients = learner.learn.patients is not None and learner.test.patients is not None
+        # A scaler does not know whose rows it has. What was chosen when the program was packed holds at every hospital.
+        per_example = study.per_example and not (study.inspect and knows_patients and not noted.scaler_inputs)
+        if per_example:
+            for part in learner.learn, learner.test:
+                part.patients = range(len(part))
 
         # _tied maps each further name of a shared tensor to its first name.
         first: dict[int, str] = {}
@@ -53,16 +62,52 @@ class Clipper:
         self._vectorises: Optional[bool] = None if can_map else False
 
         # The fields of the model's frame which say whether the program can train with differential privacy. See _checks/per_patient.py, too.
-        knows_patients = learner.learn.patients is not None and learner.test.patients is not None
-        self.description: dict[str, Any] = {"per_patient": "yes" if knows_patients else "unknown patients", "tied": self._tied}
+        self.description: dict[str, Any] = {
+            "per_patient": "yes" if knows_patients or per_example else "unknown patients",
+            "per_example": [len(learner.learn), len(learner.test)] if per_example else None,
+            "tied": self._tied}
+
+    @functools.cached_property
+    def _learn(self) -> dict[int, list[int]]:
+        return indices_by_patient(self._learner.learn)
+
+    @functools.cached_property
+    def _test(self) -> dict[int, list[int]]:
+        return indices_by_patient(self._learner.test)
 
     def answer(self, task: Task) -> None:
         """Sends the sum over the node's sample, and each test patient's metrics, as far as the task asks for either."""
+        if any(torchrun.gather(self._fails_on_all(task.entropy))):
+            task.answer_clipped(np.zeros(0), np.zeros((0, 0)), {}, 0, fails_on_all=True)
+            return
+
         request, failures = task.private, self._failures
         rows, own = self.measure(request["metrics"], task.entropy) if task.evaluate else (np.zeros((0, 0)), {})
         total = self.clipped_sum(request["sample"], request["clip"], task.entropy) if task.train else np.zeros(0)
         unreadable = sum(len(set().union(*torchrun.gather(part.unreadable))) for part in (self._learner.learn, self._learner.test))
         task.answer_clipped(total, rows, own, sum(torchrun.gather(self._failures - failures)), unreadable=unreadable)
+
+    def _fails_on_all(self, seed: int) -> bool:
+        """Whether none of some patients from all over the Dataset has a gradient, so that the hospital would add only noise.
+
+        The node's sample must not decide that: if only samples with a readable patient were sent, the last such patient would be in
+        every one."""
+        patients, cause = list(self._learn.values()), ""
+        if len(patients) < MIN_PROBED:
+            return False
+
+        self._learner.train_mode()
+        count = min(len(patients), MAX_PROBED)
+        for i in range(count):
+            try:
+                part = next(self.parts(self._learner.learn, patients[i * len(patients) // count], seed), None)
+                if part and all(found is None or found.isfinite().all() for found in self.gradient([part]).tensors):
+                    return False
+                cause = "the gradient is not finite" if part else self._learner.learn.why_no_batch
+            except (Exception, SystemExit) as error:
+                cause = describe_error(error)
+        print(f"consilium: the program fails on all {count} patients that were tried, such as this one: {cause}", file=sys.stderr)
+        return True
 
     def clipped_sum(self, sample: Sequence[int], clip: float, seed: int) -> np.ndarray:
         """The sum of these patients' gradients, each shortened to the norm clip if it is longer, at every rank."""
@@ -264,9 +309,12 @@ class _Step(torch.nn.Module):
         return loss.reshape(())
 
 
-def indices_by_patient(examples: Examples) -> dict[int, list[int]]:
+def indices_by_patient(examples: Examples, most: Optional[int] = None) -> dict[int, list[int]]:
+    """With most, it looks only at the examples before the first of a further patient."""
     found: dict[int, list[int]] = {}
     for index, patient in enumerate(examples.patients or ()):
+        if len(found) == most and patient not in found:
+            break
         found.setdefault(patient, []).append(index)
     return found
 

@@ -143,7 +143,7 @@ class Setup:
 
         self.faults.append(findings.note(
             "consilium.fit has no test=, so it trains on all examples, and the study has no joint metrics."))
-        return learn, self.examples([])
+        return learn, self.examples([], [])
 
     def _prepare_learner(self, learn: Examples, test: Examples) -> None:
         arguments, model = self.arguments, self.model
@@ -170,7 +170,7 @@ class Setup:
                                _choose_micro_batch(micro_batch), devices.choose_autocast(arguments.autocast, self.device), self.progress)
         self.learner.has_frozen_statistics = arguments.norm == "eval"  # also if the whole model has come in evaluation mode
         self.learner.rates = state.rate_factors(model, arguments.rates or {})
-        self.clipper = dpsgd.Clipper(self.learner)
+        self.clipper = dpsgd.Clipper(self.learner, self.study)
         self.constant = Constant(self.learner, self.short_form, reports_loss=not (arguments.measure or self.supervised.own_step))
 
     def _choose_loss(self, table: Table) -> None:

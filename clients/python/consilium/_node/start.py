@@ -45,6 +45,7 @@ class Start:
     confusion: int = 0
     own_loss: bool = False
     epochs: bool = False
+    per_example: bool = False  # while it is packed, the program may choose that
     loss_tensors: Sequence[str] = ()
     pooled_buffers: Sequence[str] = ()
     norm_control: float = 0  # κ of _fit/joint_norm.py

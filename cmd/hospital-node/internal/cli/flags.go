@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"consilium/node/job"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 )
@@ -86,6 +88,17 @@ func EncodingFlag(cmd *cobra.Command, encoding *string) {
 func ExactFlag(cmd *cobra.Command, exact *bool) {
 	cmd.Flags().BoolVar(exact, "exact", false, "consent to a training without noise, from whose sums any member may reconstruct a patient")
 	_ = cmd.Flags().SetAnnotation("exact", TypedOnlyAnnotation, []string{}) // it exists
+}
+
+// StatementFlags defines the flags of a study whose epsilon protects examples. They are a person's word too.
+func StatementFlags(cmd *cobra.Command, s *job.Statement) {
+	cmd.Flags().IntVar(&s.Examples, "examples-per-patient", 0,
+		"for a private script with its own examples: the most that one of this hospital's patients has")
+	cmd.Flags().BoolVar(&s.BeyondBudget, "beyond-budget", false,
+		"consent that patients with several examples are protected less, which the privacy budget does not cover")
+	for _, name := range []string{"examples-per-patient", "beyond-budget"} {
+		_ = cmd.Flags().SetAnnotation(name, TypedOnlyAnnotation, []string{}) // it exists
+	}
 }
 
 // DiffersFromFlag defines --differs-from, which is a person's consent too.

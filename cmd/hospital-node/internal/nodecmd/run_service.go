@@ -19,7 +19,8 @@ import (
 // withoutStudy refuses flags that only apply to one study.
 func (f *runFlags) withoutStudy() error {
 	for name, set := range map[string]bool{"timeout": f.timeout != 0, "serve": f.serve, "approve": len(f.approve) > 0,
-		"sit-out": f.sitOut, "exact": f.exact, "differs-from": len(f.differsFrom) > 0} {
+		"sit-out": f.sitOut, "exact": f.exact, "differs-from": len(f.differsFrom) > 0,
+		"examples-per-patient": f.statement.Examples != 0, "beyond-budget": f.statement.BeyondBudget} {
 		if set {
 			return cli.BadInput(fmt.Errorf("--%s applies only to a single study: name it with --study FILE", name))
 		}

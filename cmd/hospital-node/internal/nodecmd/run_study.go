@@ -54,6 +54,7 @@ type runFlags struct {
 	asWritten   bool
 	exact       bool
 	differsFrom []string
+	statement   job.Statement
 }
 
 // NewRun returns the command `run`.
@@ -89,6 +90,7 @@ func NewRun(a *cli.App) *cobra.Command {
 		"consent to the study's revealing the named hospital's own totals; repeatable")
 	cli.ExactFlag(cmd, &f.exact)
 	cli.DiffersFromFlag(cmd, &f.differsFrom)
+	cli.StatementFlags(cmd, &f.statement)
 	flags.IntVar(&f.control, "control", 0, "inherited socket of the testnet that starts this node and injects its faults")
 	_ = flags.MarkHidden("control")
 	return cmd
@@ -330,6 +332,10 @@ func (f *runFlags) checkConsent(a *cli.App, j *job.Job) error {
 		codes = append(codes, service.DiffersFrom(earlier))
 	}
 	if err := errors.Join(service.CheckNear(j, codes), checkCarry(j)); err != nil {
+		return err
+	}
+
+	if err := j.State(j.Study.Hash().String(), cli.PersonName(), f.statement); err != nil {
 		return err
 	}
 

@@ -17,6 +17,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/outofrange"
 	"consilium/node"
+	"consilium/node/job"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
@@ -34,20 +35,24 @@ type Flags struct {
 	Reveals     []string
 	DiffersFrom []string
 	Exact       bool
+	Statement   job.Statement
 	Again       bool
 	Draft       bool
 	timeout     time.Duration
 	timed       bool // --timeout was given
 }
 
-// DefineConsents defines the flags by which both a proposer and an approver accept a comparison with earlier studies.
+// DefineConsents defines the flags by which both a proposer and an approver accept a comparison with earlier studies, and state
+// the most examples of a patient.
 func (f *Flags) DefineConsents(c *cobra.Command) {
 	cli.DiffersFromFlag(c, &f.DiffersFrom)
+	cli.StatementFlags(c, &f.Statement)
 	c.Flags().StringArrayVar(&f.Reveals, "reveals", nil, "consent to the study's revealing the named hospital's own totals; repeatable")
 }
 
 // Accepts returns the codes of the consents that the flags give.
 func (f *Flags) Accepts() (codes []string) {
+	codes = service.StatementCodes(f.Statement)
 	if f.Exact {
 		codes = append(codes, service.Exact)
 	}
