@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Runs the steps of the gate. The script that sources this file stands in the project's root, defines a function step_NAME for each
-# step, lists those of the whole gate in $all, and calls run_steps. A function unread_by_NAME may list files that its step does not read,
-# each ended by a NUL.
+# step, lists those of the whole gate in $all, and calls run_steps. In the whole gate, the steps of $beside run beside those that follow
+# the first of them. A function unread_by_NAME may list files that its step does not read, each ended by a NUL.
 
 # Each step leaves STEP.log with its output, STEP.tests with the times of its tests, and STEP.passed if it need not run again.
 logs=$PWD/.ci/logs
@@ -9,66 +9,88 @@ logs=$PWD/.ci/logs
 # run_steps [--again] [STEP...]: runs the steps, also after one has failed, prints a summary, and exits with 1 if any has failed.
 # It must not be called in a condition, where bash would ignore set -e in all steps.
 run_steps() {
-  local name again=${CI:-}
+  local name again=${CI:-} in_lane=
   if [ "${1:-}" = --again ]; then
     again=yes
     shift
   fi
   # shellcheck disable=SC2086
-  [ $# != 0 ] || set -- $all
+  [ $# != 0 ] || { set -- $all; in_lane=${beside:-}; }
   for name; do
     declare -F "step_$name" >/dev/null || { echo "there is no step $name, only:" $(compgen -A function step_ | cut -d_ -f2-) >&2; exit 2; }
   done
 
-  rows=()
-  failed=()
-  incomplete=()
-  timed=()
+  steps=("$@")
+  lane=
   scratch=$(mktemp -d)
   mkdir -p "$logs"
   trap 'rm -rf "$scratch"' EXIT
-  trap 'failed+=("$name (interrupted)"); print_summary; exit 130' INT TERM
+  trap 'interrupt "$name"' INT TERM
 
   for name; do
-    timed+=("$logs/$name.tests")
-    if [ -z "$again" ] && has_passed "$name"; then
-      echo "== $name has passed on this tree: --again repeats it"
-      add_row "$name" skipped - -
-    else
-      run_step "$name"
+    if [[ " $in_lane " != *" $name "* ]]; then
+      run_unless_passed "$name"
+    elif [ -z "$lane" ]; then
+      # shellcheck disable=SC2086
+      start_lane $in_lane
     fi
   done
+  [ -z "$lane" ] || { wait "$lane"; cat "$scratch/lane"; }
 
   print_summary
-  [ ${#failed[@]} = 0 ] || exit 1
+  [ -z "$(steps_that FAILED)" ] || exit 1
+}
+
+# start_lane STEP...: runs the steps in turn, beside whatever comes next. They get a process group, so that an interrupt can end them.
+start_lane() {
+  local name
+  set -m
+  for name; do run_unless_passed "$name"; done >"$scratch/lane" 2>&1 &
+  lane=$!
+  set +m
+}
+
+interrupt() {
+  [ -z "$lane" ] || kill -- "-$lane" 2>/dev/null || true
+  add_row "$1" FAILED - -
+  print_summary
+  exit 130
+}
+
+run_unless_passed() {
+  if [ -z "$again" ] && has_passed "$1"; then
+    echo "== $1 has passed on this tree: --again repeats it"
+    add_row "$1" skipped - -
+  else
+    (run_step "$1") # in a shell of its own, whose processor time is only that of the step
+  fi
 }
 
 run_step() {
   local name=$1 began=$SECONDS before code verdict=passed
+  local notes=$scratch/step-$name
   before=$(fingerprint "$name")
-  rm -f "$logs/$name.passed" "$scratch/left-out"
+  rm -f "$logs/$name.passed" "$notes.left-out"
   export TEST_TIMES=$logs/$name.tests
   : >"$TEST_TIMES"
   echo "== $name"
 
   set +e
-  times >"$scratch/times"
+  times >"$notes.times"
   (set -e; "step_$name") </dev/null 2>&1 | tee "$logs/$name.log"
   code=${PIPESTATUS[0]}
-  times >>"$scratch/times"
+  times >>"$notes.times"
   set -e
 
   if [ "$code" != 0 ]; then
     verdict=FAILED
-    failed+=("$name")
-  elif [ -e "$scratch/left-out" ]; then
+  elif [ -e "$notes.left-out" ]; then
     verdict=incomplete
-    incomplete+=("$name")
   elif [ -n "$before" ] && [ "$before" = "$(fingerprint "$name")" ]; then
     echo "$before" >"$logs/$name.passed"
   fi
   echo "== $name $verdict in $((SECONDS - began)) s"
-  add_row "$name" "$verdict" $((SECONDS - began)) "$(processor_seconds <"$scratch/times")"
+  add_row "$name" "$verdict" $((SECONDS - began)) "$(processor_seconds <"$notes.times")"
 }
 
 # processor_seconds reads two outputs of `times`, and prints what this shell's children have used between them. Every second line has
@@ -80,7 +102,7 @@ processor_seconds() {
 # left_out TEXT: reports that this machine lacks something that the step needs. The step does not fail, but runs again next time.
 left_out() {
   echo "left out: $*"
-  touch "$scratch/left-out"
+  touch "$notes.left-out"
 }
 
 # has_passed STEP: succeeds if the step has passed on this tree. Steps outside $all search for new failures, and always run.
@@ -93,7 +115,7 @@ has_passed() {
 fingerprint() {
   local tree
   [ -z "${CI:-}" ] || return 0
-  tree=$(GIT_INDEX_FILE=$scratch/index tree_of "$1") || return 0
+  tree=$(GIT_INDEX_FILE=$scratch/step-$1.index tree_of "$1") || return 0
   { echo "$tree $UID"; go version; env | sed -n '/^CONSILIUM_/p' | sort; } | git hash-object --stdin
 }
 
@@ -107,19 +129,34 @@ tree_of() {
   git write-tree
 }
 
-add_row() { rows+=("$(printf '%-12s %-10s %7s %18s' "$@")"); }
+add_row() { printf '%-12s %-10s %7s %18s\n' "$@" >>"$scratch/rows"; }
+
+# steps_that VERDICT: prints the names of the steps with that verdict, on one line.
+steps_that() { awk -v verdict="$1" '$2 == verdict { printf "%s%s", gap, $1; gap = " " }' "$scratch/rows"; }
 
 print_summary() {
-  local slowest
-  slowest=$(sort -rn "${timed[@]}" 2>/dev/null | awk 'NR <= 20 { printf "%7.1f  %s %s\n", $1, $2, $3 }') || true
+  local name slowest failed incomplete
+  slowest=$(for name in "${steps[@]}"; do cat "$logs/$name.tests" 2>/dev/null || true; done |
+    sort -rn | awk 'NR <= 20 { printf "%7.1f  %s %s\n", $1, $2, $3 }')
   [ -z "$slowest" ] || printf '\n%s\n%s\n' "seconds  the slowest tests" "$slowest"
 
   printf '\n%-12s %-10s %7s %18s\n' step verdict seconds "processor seconds"
-  printf '%s\n' "${rows[@]}"
-  [ ${#incomplete[@]} = 0 ] || echo "== incomplete: ${incomplete[*]}. Look for \"left out\" in .ci/logs/STEP.log"
-  if [ ${#failed[@]} = 0 ]; then
-    echo "== all passed in $SECONDS s"
-  else
-    echo "== FAILED after $SECONDS s: ${failed[*]}. Each step's output is in .ci/logs/STEP.log"
-  fi
+  cat "$scratch/rows"
+  incomplete=$(steps_that incomplete)
+  [ -z "$incomplete" ] || echo "== incomplete: $incomplete. Look for \"left out\" in .ci/logs/STEP.log"
+
+  failed=$(steps_that FAILED)
+  [ -n "$failed" ] || { echo "== all passed in $SECONDS s"; return; }
+  for name in $failed; do print_failed_tests <"$logs/$name.log" || true; done
+  echo "== FAILED after $SECONDS s: $failed. Each step's output is in .ci/logs/STEP.log"
+}
+
+# print_failed_tests reads a step's log, and prints each test that has failed with the last line that it has logged. The end of the output
+# is often all that is kept of a run.
+print_failed_tests() {
+  awk 'function flush() { if (test) print test substr(last, 1, 300); test = last = "" }
+    /^(--- |FAIL|ok )/ { flush() }
+    /^--- (FAIL|UNFINISHED)/ { test = $0 }
+    /^    [^ ]+\.go:[0-9]+: / { last = "\n" $0 }
+    END { flush() }'
 }

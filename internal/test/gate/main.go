@@ -68,7 +68,7 @@ type packageRun struct {
 
 var (
 	framing = regexp.MustCompile(`^(=== [A-Z]+ | *--- (PASS|FAIL|SKIP): )`)
-	logged  = regexp.MustCompile(`^( {4}\S+\.go:\d+: | {8})`) // a line of t.Log, or its continuation
+	logged  = regexp.MustCompile(`^( {4}[^ -]| {8})`) // a line of t.Log or t.Output, or its continuation
 )
 
 func (c *condenser) read(events io.Reader) error {

@@ -19,6 +19,7 @@ func TestEventsAreCondensed(t *testing.T) {
 		{"output", "bad", "TestB", "    b_test.go:1: got 1, ", 0, ""},
 		{"output", "bad", "TestB", "want 2\n", 0, ""},
 		{"output", "bad", "TestC", "    c_test.go:1: of no interest\n", 0, ""},
+		{"output", "bad", "TestC", "    level=INFO msg=\"of no interest\"\n", 0, ""},
 		{"output", "bad", "TestC", "WARNING: DATA RACE\n", 0, ""},
 		{"pass", "bad", "TestC", "", 0, ""},
 		{"pause", "good", "TestA/parallel", "", 0, ""},

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -22,7 +23,9 @@ unread_by_good() { git ls-files -z '*.md'; }
 step_lacking() { left_out "no browser"; }
 step_edits() { echo more >>source; }
 step_search() { true; }
+step_tests() { printf '%s\n' '--- FAIL: TestB (1s)' '    b_test.go:1: begins' '    b_test.go:2: got 1' 'FAIL'; false; }
 all="breaks pipe good lacking"
+beside=${BESIDE:-}
 run_steps "${@:2}"
 `
 
@@ -31,6 +34,8 @@ type project struct {
 	t   *testing.T
 	dir string
 	ci  string
+
+	isUnordered bool // the steps may end in any order, so their rows are sorted
 }
 
 func newProject(t *testing.T) *project {
@@ -68,6 +73,9 @@ func (p *project) check(args, wantTable string, wantCode int) string {
 	for _, m := range row.FindAllStringSubmatch(string(output), -1) {
 		rows = append(rows, m[1]+" "+m[2])
 	}
+	if p.isUnordered {
+		slices.Sort(rows)
+	}
 	table := strings.Join(rows, ", ")
 	code := gate.ProcessState.ExitCode()
 	if table != wantTable || code != wantCode {
@@ -90,6 +98,23 @@ func TestGateGoesOnAfterAFailedStep(t *testing.T) {
 		t.Errorf("the step's log is %q, want %q (%v)", log, want, err)
 	}
 	p.check("good mistyped", "", 2)
+}
+
+func TestStepsThatRunBesideOthersAreJudgedAlike(t *testing.T) {
+	t.Setenv("BESIDE", "pipe lacking")
+	p := newProject(t)
+	p.isUnordered = true
+	output := p.check("", "breaks FAILED, good passed, lacking incomplete, pipe FAILED", 1)
+	if want := "left out: no browser"; !strings.Contains(output, want) {
+		t.Errorf("the output lacks %q:\n%s", want, output)
+	}
+}
+
+func TestTheSummaryNamesFailedTests(t *testing.T) {
+	output := newProject(t).check("tests", "tests FAILED", 1)
+	if want := "--- FAIL: TestB (1s)\n    b_test.go:2: got 1\n== FAILED after"; !strings.Contains(output, want) {
+		t.Errorf("the output lacks %q:\n%s", want, output)
+	}
 }
 
 func TestAnIncompleteStepIsNamedAndIsNoFailure(t *testing.T) {
