@@ -60,14 +60,17 @@ func TestEveryValueOfAKeyIsAccepted(t *testing.T) {
 }
 
 // Each study has just its pair, since the defaults of a proposal depend on the keys that it lacks. The seed draws the two values, and one
-// of the kinds of study whose files may have both.
+// of the kinds of study whose files may have both. Only a long run takes every pair.
 func TestEveryPairOfKeysIsProposed(t *testing.T) {
 	long.SkipIfShort(t)
 
 	d := newDesk(t)
 	random := rand.New(rand.NewPCG(long.Seed(t), 0))
 	keys := drawnKeys()
-	takes := long.Thin(t, 5)
+	takes := long.Some(t, 7)
+	if long.Run() {
+		takes = long.Thin(t, 5)
+	}
 	var trials []trial
 	for i, a := range keys {
 		for _, b := range keys[:i] {
