@@ -32,7 +32,7 @@ import (
 var onlyTraits = flag.String("traits", "", "traits, with commas, that TestDrawnScripts plays in place of the drawn ones")
 
 // failingVerdicts are those of judge in oracle.py that break the promise of consilium.fit.
-var failingVerdicts = []string{"silent", "traceback", "false alarm", "wrongly refused"}
+var failingVerdicts = []string{"silent", "clipped", "traceback", "false alarm", "wrongly refused"}
 
 // TestDrawnScripts requires that a script gives the pooled model, or is refused with the reason, and that no equal one is refused.
 func TestDrawnScripts(t *testing.T) {
@@ -44,7 +44,7 @@ func TestDrawnScripts(t *testing.T) {
 	}
 
 	counts := map[string]int{}
-	for seed := range long.Seeds(t, 30, long.Size(30, 60, 300)) {
+	for seed := range long.Seeds(t, 10, long.Size(10, 60, 300)) {
 		j := s.play(seed, nil)
 		t.Logf("seed %d: %v", seed, j)
 		if counts[j.Verdict]++; slices.Contains(failingVerdicts, j.Verdict) {

@@ -11,7 +11,7 @@ NOISE = 3e-6  # relative, on each gradient of a second pooled run, which shows h
 # Differences beyond rounding, as parts of how far the training has moved a tensor. One between the two may be refused, and need not be.
 MAX_UNWARNED, MAX_EQUAL = 3e-3, 1e-5
 
-CLIPPED = "clipped to the study's bound"  # the warning of a gradient beyond the range, which any script can have if it diverges
+CLIPPED = "clipped to the study's bound"  # the warning of a gradient that has outrun the widening of the range
 
 
 def lay_out(folder: pathlib.Path, seed: int, names: Optional[list[str]]) -> dict[str, Any]:
@@ -110,7 +110,7 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, refusal:
     if matching("cause"):
         return "refused", f"{matching('cause')[0]}: {detail}"
     if CLIPPED in said:
-        return "warned", f"clipped: {detail}"
+        return "clipped", detail
     limits = traits.having("limit", names)
     chosen = torch.load(result)["best_epoch"]
     if not is_tie(chosen, pooled):
