@@ -40,6 +40,7 @@ func (d *design) asked(names []string) cohort.Asked {
 	return cohort.Asked{
 		Variables: names,
 		Questions: d.calls(),
+		Inputs:    d.inputs,
 		Without:   d.without,
 		Levels:    d.demo.Levels,
 		Complete:  study.CompleteKey(d.complete),

@@ -76,15 +76,28 @@ func (c *Cohort) usedVariables(asked Asked) (used, dot []string) {
 	}
 
 	dot = outcome.Except(c.Variables(), used)
-	for _, other := range slices.Concat(subtracted, asked.Without, []string{asked.Split}) {
-		called, plain := variableOf(strings.Trim(other, "` ")), table.PlainName(other, "_")
-		isOther := map[string]bool{called: true}
-		for _, v := range c.Dictionary.Variables {
-			isOther[v.Name] = isOther[v.Name] || table.PlainName(v.Label+" "+v.Unit, "_") == plain
-		}
-		dot = slices.DeleteFunc(dot, func(name string) bool { return isOther[name] })
+	if asked.Inputs != nil {
+		inputs := c.variablesFor(asked.Inputs)
+		dot = slices.DeleteFunc(dot, func(name string) bool { return !slices.Contains(inputs, name) })
 	}
-	return used, dot
+	return used, outcome.Except(dot, c.variablesFor(slices.Concat(subtracted, asked.Without, []string{asked.Split})))
+}
+
+// variablesFor returns all variables that some names of columns may mean.
+func (c *Cohort) variablesFor(columns []string) (names []string) {
+	for _, column := range columns {
+		if v := c.Dictionary.Called(strings.Trim(column, "` ")); v != nil {
+			names = append(names, v.Name)
+		}
+
+		plain := table.PlainName(column, "_")
+		for _, v := range c.Dictionary.Variables {
+			if table.PlainName(v.Label+" "+v.Unit, "_") == plain {
+				names = append(names, v.Name)
+			}
+		}
+	}
+	return names
 }
 
 // checkSites returns the doubts about the parts of a table whose column names the hospitals. The whole table does not show that one of

@@ -41,6 +41,12 @@ func TestARehearsalAsksAboutTheVariablesThatItUses(t *testing.T) {
 	saved.Rules = table.AllDigits
 	requireDecision(t, read(file, without))
 	requireDecision(t, read(file, saved))
+
+	named := asking("nnet(age ~ .)")
+	named.Inputs = []string{"sex"}
+	requireDecision(t, read(file, named))
+	named.Inputs = []string{"sex", "Sodium"}
+	requireDecision(t, read(file, named), line)
 }
 
 func TestARehearsalCountsStrayCodesAsMissing(t *testing.T) {

@@ -23,7 +23,8 @@ import (
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
 	Questions  []string // as they are written, for the variables that group rows
-	Without    []string // the columns for which a dot does not stand
+	Inputs     []string // the only columns for which a dot stands; nil: all
+	Without    []string // the columns for which it does not
 	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
 	Population string
 	Complete   any  // the study's key of that name
