@@ -15,7 +15,6 @@ import (
 // Suspect is a variable that is replaced for so many patients that the table may have another unit, language or column.
 type Suspect struct {
 	Variable string
-	Patients int
 	// MayBeRare says that the table shares some levels with a private draft, which has probably dropped the others as rare.
 	MayBeRare bool
 }
@@ -34,7 +33,7 @@ func Suspects(t *table.Table, variables []string) (all []Suspect) {
 		hasValue := func(row int) bool { return !math.IsNaN(t.Columns[v.Name][row]) || t.Replaced[v.Name][row].IsSuspect() }
 		if 10*replaced > t.CountPatients(hasValue) {
 			sharesLevel := v.Levels != nil && table.CountValues(t.Columns[v.Name], math.IsNaN) < t.Rows
-			all = append(all, Suspect{v.Name, replaced, sharesLevel && slices.Equal(t.Dictionary.Missing, table.FixedMissing)})
+			all = append(all, Suspect{v.Name, sharesLevel && slices.Equal(t.Dictionary.Missing, table.FixedMissing)})
 		}
 	}
 	return all

@@ -286,14 +286,7 @@ func (r *Recorder) partiesNamed(names []string) []protocol.Party {
 	})
 }
 
-// Round records an aggregate: its hospitals, its subject, and the bytes that went to each hospital.
-func (r *Recorder) Round(done *rounds.RoundReport) error {
-	if r == nil {
-		return nil
-	}
-	return r.round(done, len(done.Sum))
-}
-
+// round records an aggregate: its hospitals, its subject, and the bytes that went to each hospital.
 func (r *Recorder) round(done *rounds.RoundReport, dealt int) error {
 	e := r.event
 	e.Kind = record.Round
