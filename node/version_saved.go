@@ -1,7 +1,6 @@
 package node
 
 import (
-	"encoding/json"
 	"maps"
 	"path/filepath"
 
@@ -15,11 +14,7 @@ const versionsFile = "versions.json"
 // whenever they connect.
 func (h *Hospital) loadVersions() {
 	file := filepath.Join(h.Home, versionsFile)
-	data, err := durable.ReadFile(file)
-	if err == nil && data != nil {
-		err = json.Unmarshal(data, &h.peers.savedVersions)
-	}
-	if err != nil {
+	if err := durable.ReadJSON(file, &h.peers.savedVersions); err != nil {
 		h.Logger.Warn("the versions of the other members are unknown until they connect", "file", file, "error", err)
 	}
 

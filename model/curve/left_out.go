@@ -29,10 +29,7 @@ type LeftOut struct {
 const KeepIncomplete = `With missing="indicator", consilium.fit keeps the rows that lack only numbers or categories among their inputs.`
 
 func readLeftOut(dir string) (l LeftOut, err error) {
-	text, err := durable.ReadFile(filepath.Join(dir, leftOutFile))
-	if text != nil {
-		err = json.Unmarshal(text, &l)
-	}
+	err = durable.ReadJSON(filepath.Join(dir, leftOutFile), &l)
 	return l, err
 }
 

@@ -24,10 +24,7 @@ type Remark struct {
 
 func readRemarks(dir string) (map[string]string, error) {
 	var all map[string]string
-	text, err := durable.ReadFile(filepath.Join(dir, remarksFile))
-	if text != nil {
-		err = json.Unmarshal(text, &all)
-	}
+	err := durable.ReadJSON(filepath.Join(dir, remarksFile), &all)
 	return all, err
 }
 

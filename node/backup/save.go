@@ -118,8 +118,7 @@ type ownBackup struct {
 
 // readOwn returns no backups if the list cannot be read, with the effect that no file is replaced.
 func readOwn(home string) (own []ownBackup) {
-	data, err := os.ReadFile(filepath.Join(home, ownFile))
-	if err != nil || json.Unmarshal(data, &own) != nil {
+	if durable.ReadJSON(filepath.Join(home, ownFile), &own) != nil {
 		return nil
 	}
 	return own

@@ -106,11 +106,8 @@ type voided struct {
 // Read reads the state of a home. name and addresses come from its settings.
 func Read(home, name string, addresses []string) (*State, error) {
 	s := &State{home: home, Name: name}
-	data, err := os.ReadFile(filepath.Join(home, File))
-	if err == nil {
-		err = json.Unmarshal(data, s.stored())
-	}
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	err := durable.ReadJSON(filepath.Join(home, File), s.stored())
+	if err != nil {
 		return nil, fmt.Errorf("%s: %w; remove it, and start over with `hospital-node invite` or `join`", filepath.Join(home, File), err)
 	}
 

@@ -52,11 +52,7 @@ type WishesReport struct {
 
 // ReadWishesReport returns the report of a home's latest restore.
 func ReadWishesReport(home string) (r WishesReport, err error) {
-	text, err := durable.ReadFile(filepath.Join(home, WishesFile))
-	if text == nil {
-		return r, err
-	}
-	err = json.Unmarshal(text, &r)
+	err = durable.ReadJSON(filepath.Join(home, WishesFile), &r)
 	return r, err
 }
 

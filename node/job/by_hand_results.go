@@ -1,7 +1,6 @@
 package job
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -21,11 +20,7 @@ const ownersFile = "by-hand-results.json"
 func (j *Job) ClaimResults(isBegun bool) (aside string, err error) {
 	file := filepath.Join(j.Home, ownersFile)
 	owners := map[string]string{}
-	text, err := durable.ReadFile(file)
-	if text != nil && err == nil {
-		err = json.Unmarshal(text, &owners)
-	}
-	if err != nil {
+	if err := durable.ReadJSON(file, &owners); err != nil {
 		return "", fmt.Errorf("%s cannot be read: delete it (%w)", file, err)
 	}
 

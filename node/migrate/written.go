@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"maps"
 	"math"
-	"os"
 	"path/filepath"
 
+	"consilium/internal/base/durable"
 	"consilium/model/analysis"
 )
 
@@ -16,9 +16,8 @@ import (
 // An answer that contradicts the written one is replaced by a refusal, so that a study never has two sets of figures. One that agrees
 // loses the statistics of the whole fit (Glance) that the written one lacks.
 func reconcile(folder string, answers []analysis.Answer) (agree bool) {
-	text, err := os.ReadFile(filepath.Join(folder, "results.json"))
 	var written struct{ Answers []any }
-	if folder == "" || err != nil || json.Unmarshal(text, &written) != nil || len(written.Answers) != len(answers) {
+	if folder == "" || durable.ReadJSON(filepath.Join(folder, "results.json"), &written) != nil || len(written.Answers) != len(answers) {
 		return true
 	}
 	agree = true

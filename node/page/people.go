@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
@@ -91,11 +90,7 @@ func readPeople(file string) (*people, error) {
 		Sessions: map[string]session{},
 		failed:   map[string]int{},
 	}
-	data, err := durable.ReadFile(p.file)
-	if data != nil && err == nil {
-		err = json.Unmarshal(data, p)
-	}
-	if err != nil {
+	if err := durable.ReadJSON(p.file, p); err != nil {
 		return nil, fmt.Errorf("%s: %w", p.file, err)
 	}
 	return p, nil

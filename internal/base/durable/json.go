@@ -16,6 +16,15 @@ func ReadFile(name string) ([]byte, error) {
 	return data, err
 }
 
+// ReadJSON decodes a file into value. It leaves value as it is if the file does not exist.
+func ReadJSON(name string, value any) error {
+	data, err := ReadFile(name)
+	if data == nil || err != nil {
+		return err
+	}
+	return json.Unmarshal(data, value)
+}
+
 // WriteJSON writes a value as indented JSON that everybody may read.
 // It replaces the file atomically, as [WriteFile] does.
 func WriteJSON(name string, value any) error { return writeJSON(name, value, 0o644) }
