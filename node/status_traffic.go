@@ -1,6 +1,11 @@
 package node
 
-import "sync/atomic"
+import (
+	"io"
+	"sync/atomic"
+
+	"consilium/node/frame"
+)
 
 // Counters counts a node's traffic, and the messages that pubsub has silently lost.
 type Counters struct {
@@ -25,4 +30,10 @@ type Traffic struct {
 // Read returns the current values.
 func (c *Counters) Read() Traffic {
 	return Traffic{c.GossipOut.Load(), c.StreamOut.Load(), c.PartsOut.Load(), c.Dropped.Load(), c.Rejected.Load(), c.Reconnects.Load()}
+}
+
+// WriteFrame writes a frame to a stream, and counts it with its 4-byte length.
+func (c *Counters) WriteFrame(w io.Writer, data []byte) error {
+	c.StreamOut.Add(int64(4 + len(data)))
+	return frame.Write(w, data)
 }

@@ -20,7 +20,7 @@ import (
 func (d *download) ask(s network.Stream, q frame.PartRequest) error {
 	_ = s.SetDeadline(time.Now().Add(chunkTimeout))
 	q.Root = d.ref.Root
-	return d.write(s, q.Encode())
+	return d.hospital.Traffic.WriteFrame(s, q.Encode())
 }
 
 func (d *download) readIndex(s network.Stream, party protocol.Party) error {

@@ -107,12 +107,7 @@ func (x *Exchange) answer(s network.Stream, party protocol.Party, q frame.PartRe
 // writePart sends a frame of an answer. The traffic counts include the frame's 4-byte length.
 func (x *Exchange) writePart(s network.Stream, data []byte) error {
 	x.hospital.Traffic.PartsOut.Add(int64(4 + len(data)))
-	return x.write(s, data)
+	return x.hospital.Traffic.WriteFrame(s, data)
 }
 
 var errNotHere = errors.New("the part is not there")
-
-func (x *Exchange) write(s network.Stream, data []byte) error {
-	x.hospital.Traffic.StreamOut.Add(int64(4 + len(data)))
-	return frame.Write(s, data)
-}

@@ -123,7 +123,7 @@ func (n *Node) fetchStudy(ctx context.Context, from protocol.Party) ([]byte, err
 func (n *Node) serveStudy(s network.Stream, _ streams.Caller) {
 	defer s.Close()
 	_ = s.SetDeadline(time.Now().Add(studyTimeout))
-	if err := n.writeFrame(s, n.study.Text); err != nil {
+	if err := n.hospital.Traffic.WriteFrame(s, n.study.Text); err != nil {
 		_ = s.Reset()
 	}
 }

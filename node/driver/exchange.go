@@ -102,7 +102,7 @@ func (n *Node) exchange(ctx context.Context, s network.Stream, party protocol.Pa
 func (n *Node) exchangeQueries(ctx context.Context, s io.ReadWriter, party protocol.Party, mine protocol.Query) (theirs protocol.Query,
 	err error) {
 	study := n.study.Hash
-	if err := n.writeFrame(s, append(study[:], mine.Encode()...)); err != nil {
+	if err := n.hospital.Traffic.WriteFrame(s, append(study[:], mine.Encode()...)); err != nil {
 		return theirs, err
 	}
 
@@ -131,11 +131,11 @@ func (n *Node) sendMissing(ctx context.Context, w io.Writer, party protocol.Part
 		return ctx.Err()
 	}
 	for _, m := range <-reply {
-		if err := n.writeFrame(w, m.Encode()); err != nil {
+		if err := n.hospital.Traffic.WriteFrame(w, m.Encode()); err != nil {
 			return err
 		}
 	}
-	return n.writeFrame(w, nil)
+	return n.hospital.Traffic.WriteFrame(w, nil)
 }
 
 // receiveMissing passes the messages of the peer's answer to the driver, up to the empty frame.
@@ -164,11 +164,6 @@ func (n *Node) receiveMissing(ctx context.Context, r io.Reader, party protocol.P
 		}
 		sendOrDone(ctx, n.messages, delivery{party, m})
 	}
-}
-
-func (n *Node) writeFrame(w io.Writer, data []byte) error {
-	n.hospital.Traffic.StreamOut.Add(int64(4 + len(data)))
-	return frame.Write(w, data)
 }
 
 // exchangeReport informs the driver of an exchange: once when the queries have crossed, and again, with complete set, when the

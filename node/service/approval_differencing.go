@@ -58,7 +58,7 @@ func (s *Service) serveSets(ctx context.Context, stream network.Stream, _ stream
 	if data, err = json.Marshal(sets); err != nil {
 		return err
 	}
-	return s.peers.writeFrame(stream, data)
+	return s.hospital.Traffic.WriteFrame(stream, data)
 }
 
 // fetchSets requests these sets from one hospital.
@@ -66,7 +66,7 @@ func (s *Service) fetchSets(ctx context.Context, party protocol.Party, asked set
 	err = streams.Call(ctx, s.hospital, party, setsProtocol, setsTimeout, func(stream network.Stream) error {
 		data, err := json.Marshal(asked)
 		if err == nil {
-			err = s.peers.writeFrame(stream, data)
+			err = s.hospital.Traffic.WriteFrame(stream, data)
 		}
 		if err == nil {
 			data, err = frame.Read(stream, maxSets)

@@ -174,11 +174,6 @@ func (x *peers) serveExchange(ctx context.Context, stream network.Stream, from s
 	return x.receiveNotices(ctx, stream, party)
 }
 
-func (x *peers) writeFrame(w io.Writer, data []byte) error {
-	x.hospital.Traffic.StreamOut.Add(int64(4 + len(data)))
-	return frame.Write(w, data)
-}
-
 // exchangeHellos sends this hospital's hello and stores the peer's. same reports that their digests are equal.
 func (x *peers) exchangeHellos(ctx context.Context, stream io.ReadWriter, party protocol.Party) (same bool, err error) {
 	var digest protocol.Hash
@@ -216,7 +211,7 @@ func (x *peers) sendHello(stream io.Writer, digest protocol.Hash) error {
 	if err != nil {
 		return err
 	}
-	return x.writeFrame(stream, data)
+	return x.hospital.Traffic.WriteFrame(stream, data)
 }
 
 var errOtherRoster = errors.New("the peer has another roster")
@@ -267,7 +262,7 @@ func (x *peers) sendIDs(ctx context.Context, stream io.Writer) error {
 	if err := x.owner.inspect(ctx, func() error { ids = x.book.IDs(); return nil }); err != nil {
 		return err
 	}
-	return x.writeFrame(stream, ids)
+	return x.hospital.Traffic.WriteFrame(stream, ids)
 }
 
 // sendMissing reads the IDs of the peer's notices, and sends those that it lacks and may read.
@@ -291,11 +286,11 @@ func (x *peers) sendMissing(ctx context.Context, stream io.ReadWriter, party pro
 // sendNotices sends each notice in a frame, and an empty frame to end the list.
 func (x *peers) sendNotices(stream io.Writer, notices []*proposal.Notice) error {
 	for _, n := range notices {
-		if err := x.writeFrame(stream, n.Encode()); err != nil {
+		if err := x.hospital.Traffic.WriteFrame(stream, n.Encode()); err != nil {
 			return err
 		}
 	}
-	return x.writeFrame(stream, nil)
+	return x.hospital.Traffic.WriteFrame(stream, nil)
 }
 
 func (x *peers) receiveNotices(ctx context.Context, stream io.Reader, party protocol.Party) error {

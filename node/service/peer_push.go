@@ -128,7 +128,7 @@ func (x *peers) servePush(ctx context.Context, stream network.Stream, from strea
 	if err := x.owner.call(ctx, func() error { return x.receivePushed(ctx, party, theirs.Digest, notices) }); err != nil {
 		return err
 	}
-	return x.writeFrame(stream, nil)
+	return x.hospital.Traffic.WriteFrame(stream, nil)
 }
 
 // receivePushed is receive for a push, whose sender's book has the given digest. If this book differs from it, one of them has missed

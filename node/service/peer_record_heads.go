@@ -47,7 +47,7 @@ func (s *Service) askToConfirm(ctx context.Context, party protocol.Party, head r
 		if err != nil {
 			return err
 		}
-		if err := s.peers.writeFrame(stream, data); err != nil {
+		if err := s.hospital.Traffic.WriteFrame(stream, data); err != nil {
 			return err
 		}
 
@@ -93,7 +93,7 @@ func (s *Service) serveHead(ctx context.Context, stream network.Stream, from str
 	if err != nil {
 		return err
 	}
-	return s.peers.writeFrame(stream, data)
+	return s.hospital.Traffic.WriteFrame(stream, data)
 }
 
 // maxExtraHeads is how many heads a hospital may submit beyond one for each study that it has ended or left. Each takes disk space here.
