@@ -16,6 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/p2p/protocol/circuitv2/relay"
 
+	"consilium/internal/base/clock"
 	"consilium/node/identity"
 	"consilium/node/roster"
 	"consilium/node/store"
@@ -272,13 +273,7 @@ func StudyDir(home string, study protocol.Hash) string {
 func (h *Hospital) Life() context.Context { return h.ctx }
 
 // sleep waits for a time, and returns false if the hospital is closed first.
-func (h *Hospital) sleep(d time.Duration) bool {
-	select {
-	case <-h.ctx.Done():
-	case <-time.After(d):
-	}
-	return h.ctx.Err() == nil
-}
+func (h *Hospital) sleep(d time.Duration) bool { return clock.Sleep(h.ctx, d) }
 
 // Parties returns how many hospitals the federation has.
 func (h *Hospital) Parties() int { return len(h.Roster.Members) }

@@ -16,6 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/processor"
 	"consilium/node/backup"
 	"consilium/node/health"
@@ -338,10 +339,8 @@ func (h *Hospital) serveMonitor(address string) {
 	h.Go(func() {
 		defer withdraw()
 		for err != nil {
-			select {
-			case <-h.ctx.Done():
+			if !clock.Sleep(h.ctx, metricsRetry) {
 				return
-			case <-time.After(metricsRetry):
 			}
 			l, err = listen()
 		}

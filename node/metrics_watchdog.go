@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/processor"
 )
 
@@ -58,10 +59,8 @@ func (h *Hospital) Watch(ctx context.Context, what string, alive func(context.Co
 			p.answered = time.Now()
 			p.cpuTime = processor.Time()
 			h.watchdogs.Unlock()
-			select {
-			case <-ctx.Done():
+			if !clock.Sleep(ctx, watchdogInterval) {
 				return
-			case <-time.After(watchdogInterval):
 			}
 		}
 	})

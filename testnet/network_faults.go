@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/rig"
@@ -164,9 +165,7 @@ func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 
 // executeFault takes the hospital away. Messages that it sent before this phase leave the machine first.
 func (h *hospital) executeFault(ctx context.Context, f *protocoltest.Fault) error {
-	select {
-	case <-time.After(gossipFlush):
-	case <-ctx.Done():
+	if !clock.Sleep(ctx, gossipFlush) {
 		return ctx.Err()
 	}
 	switch f.Kind {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
+	"consilium/internal/base/clock"
 	"consilium/node/store"
 	"consilium/protocol"
 )
@@ -117,9 +118,7 @@ func (d *download) sources(candidates int) int {
 // the first hospital is slow.
 func (d *download) askOthers(ctx context.Context, others chan protocol.Party) {
 	for began := time.Now(); !d.isOver(); {
-		select {
-		case <-time.After(askAgain):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, askAgain) {
 			return
 		}
 		if d.isLarge() && d.hasIndex() || time.Since(began) >= askElsewhere {
@@ -279,9 +278,7 @@ func (d *download) readChunks(ctx context.Context, s network.Stream, party proto
 		if d.isOver() || idle >= patience {
 			return nil
 		}
-		select {
-		case <-time.After(askAgain):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, askAgain) {
 			return ctx.Err()
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/node"
 	"consilium/node/store"
 	"consilium/node/streams"
@@ -121,9 +122,7 @@ func (x *Exchange) download(ctx context.Context, d *download, done func() (bool,
 		if d.missing() < before {
 			wait = askAgain // the connection broke, and the download resumes
 		}
-		select {
-		case <-time.After(wait):
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, wait) {
 			d.suspend()
 			return ctx.Err()
 		}

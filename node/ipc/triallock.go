@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/durable"
 )
 
@@ -35,10 +36,8 @@ func LockForTraining(ctx context.Context, folder string) (release func(), err er
 			return func() {}, nil
 		}
 
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, pollInterval) {
 			return nil, errors.New("it cannot start until `hospital-node program check --study` has ended")
-		case <-time.After(pollInterval):
 		}
 	}
 }

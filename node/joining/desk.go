@@ -1,7 +1,6 @@
 package joining
 
 import (
-	"context"
 	"crypto/ed25519"
 	"crypto/sha256"
 	"errors"
@@ -238,14 +237,4 @@ func remoteKey(s network.Stream) (ed25519.PublicKey, error) {
 		return nil, errors.New("the peer has presented no key")
 	}
 	return key.Raw()
-}
-
-// sleep waits for pause, and returns false if ctx ends first.
-func sleep(ctx context.Context, pause time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(pause):
-		return true
-	}
 }

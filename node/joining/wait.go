@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/identity"
@@ -81,7 +82,7 @@ func (j *joiner) runLobby(ctx context.Context) error {
 			}
 			return s.Adopt(r)
 		})
-		if err != nil || r != nil || !sleep(ctx, tick) || !j.changed.Wait(ctx, idleInterval) {
+		if err != nil || r != nil || !clock.Sleep(ctx, tick) || !j.changed.Wait(ctx, idleInterval) {
 			return err
 		}
 	}
@@ -213,7 +214,7 @@ func Join(ctx context.Context, home string, o Options) error {
 	defer inviter.Close()
 
 	err = inviter.ask(ctx)
-	for end := time.Now().Add(invitationGrace); errors.Is(err, node.ErrNotInvited) && time.Now().Before(end) && sleep(ctx, tick); {
+	for end := time.Now().Add(invitationGrace); errors.Is(err, node.ErrNotInvited) && time.Now().Before(end) && clock.Sleep(ctx, tick); {
 		err = inviter.ask(ctx)
 	}
 

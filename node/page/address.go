@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/node"
 	"consilium/node/health"
 )
@@ -101,11 +102,9 @@ func describeUnbound(address string, err error) string {
 // awaitAddress repeats bind until it succeeds. It returns false if ctx ends first.
 func (p *Server) awaitAddress(ctx context.Context) bool {
 	for p.listener == nil {
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, bindInterval) {
 			health.SetWarning(p.hospital.Home, warningSubject, "")
 			return false
-		case <-time.After(bindInterval):
 		}
 
 		if p.bind() {

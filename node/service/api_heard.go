@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -48,10 +49,8 @@ func (x *peers) awaitReceipt(ctx context.Context, p pending) bool {
 	for _, party := range connected {
 		x.tasks.Go(func() {
 			for x.pushOnce(ctx, party, p) != nil { // the peer may lack the proposal until the next exchange
-				select {
-				case <-ctx.Done():
+				if !clock.Sleep(ctx, receiptInterval) {
 					return
-				case <-time.After(receiptInterval):
 				}
 			}
 			receipts <- party

@@ -14,6 +14,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
+	"consilium/internal/base/clock"
 	"consilium/node/streams"
 	"consilium/node/study"
 	"consilium/node/study/blob"
@@ -81,10 +82,8 @@ func (x *attachments) CheckBlobs(spec *study.Study) error {
 // AwaitBlobs blocks until all binary files of a study are in the home.
 func (x *attachments) AwaitBlobs(ctx context.Context, spec *study.Study) error {
 	for len(x.MissingBlobs(spec)) > 0 {
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, blobPoll) {
 			return ctx.Err()
-		case <-time.After(blobPoll):
 		}
 	}
 	return nil

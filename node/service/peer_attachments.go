@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/node/study"
 	"consilium/node/study/blob"
 	"consilium/node/study/documents"
@@ -74,10 +75,7 @@ func (s *Service) download(ctx context.Context, p *proposal.Study, attempt func(
 	s.tasks.Go(func() {
 		complete := attempt()
 		if !complete {
-			select {
-			case <-ctx.Done():
-			case <-time.After(pause):
-			}
+			clock.Sleep(ctx, pause)
 		}
 
 		s.post(ctx, func() {

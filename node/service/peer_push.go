@@ -9,6 +9,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
+	"consilium/internal/base/clock"
 	"consilium/node/frame"
 	"consilium/node/streams"
 	"consilium/node/study/proposal"
@@ -148,9 +149,7 @@ func (x *peers) receivePushed(ctx context.Context, from protocol.Party, digest p
 
 	if x.followUp.party == 0 {
 		x.tasks.Go(func() {
-			select {
-			case <-ctx.Done():
-			case <-time.After(followUpDelay):
+			if clock.Sleep(ctx, followUpDelay) {
 				x.owner.post(ctx, x.compareAfterPush)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
+	"consilium/internal/base/clock"
 	"consilium/node/streams"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -87,10 +88,8 @@ func (s *Service) askForSalt(ctx context.Context, party protocol.Party, id proto
 			return salt, err == nil
 		}
 
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, wait) {
 			return nil, false
-		case <-time.After(wait):
 		}
 	}
 	return nil, false

@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/htmlpage"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/standing"
@@ -103,10 +104,8 @@ const saveInterval = 10 * time.Second
 
 func (s *server) keepSaved(ctx context.Context) {
 	for version := 0; ; {
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, saveInterval) {
 			return
-		case <-time.After(saveInterval):
 		}
 		if now := s.controls().version; now != version {
 			version = now

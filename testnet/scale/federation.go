@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"consilium/internal/base/clock"
 	"consilium/testnet/rig"
 )
 
@@ -168,10 +169,8 @@ func (f *federation) await(ctx context.Context, interval time.Duration, check fu
 			}
 		}
 
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, interval) {
 			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
-		case <-time.After(interval):
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
 )
@@ -126,10 +127,8 @@ func (b *benchmark) found(ctx context.Context) error {
 func (b *benchmark) stayIdle(ctx context.Context) error {
 	time.Sleep(settleTime)
 	before := b.usage()
-	select {
-	case <-ctx.Done():
+	if !clock.Sleep(ctx, b.idle) {
 		return ctx.Err()
-	case <-time.After(b.idle):
 	}
 
 	b.idling = b.usage().minus(before)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/words"
 	"consilium/model/outofrange"
 	"consilium/node/results"
@@ -179,9 +180,7 @@ func (l *studyRun) injectFaults(ctx context.Context, when string) error {
 		}
 
 		l.healing.Go(func() {
-			select {
-			case <-time.After(time.Duration(fault.Lasts) * time.Millisecond):
-			case <-ctx.Done():
+			if !clock.Sleep(ctx, time.Duration(fault.Lasts)*time.Millisecond) {
 				return
 			}
 			if err := r.Heal(ctx); err == nil {
@@ -233,12 +232,8 @@ func (l *studyRun) approve(ctx context.Context) error {
 }
 
 func pollDelay(ctx context.Context) error {
-	select {
-	case <-ctx.Done():
-		return ctx.Err()
-	case <-time.After(50 * time.Millisecond):
-		return nil
-	}
+	clock.Sleep(ctx, 50*time.Millisecond)
+	return ctx.Err()
 }
 
 func isOver(s service.Listed) bool { return s.State.Closed() }

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/roster"
@@ -150,7 +151,7 @@ func (n *nodeRun) runStudy(ctx context.Context) error {
 // injectAbsences closes a hospital's connections whenever its schedule has it away.
 func (n *nodeRun) injectAbsences(ctx context.Context, h *node.Hospital) {
 	schedule := n.schedules[h.Self-1]
-	reach := func(at time.Duration) bool { return sleep(ctx, time.Until(n.began.Add(at))) }
+	reach := func(at time.Duration) bool { return clock.Sleep(ctx, time.Until(n.began.Add(at))) }
 
 	for absence, ok := schedule.Next(0); ok && reach(absence.From); absence, ok = schedule.Next(absence.To) {
 		h.CutOff(node.Everybody)
@@ -170,7 +171,7 @@ func (n *nodeRun) join(ctx context.Context, h *node.Hospital) (*rounds.Node, err
 		Work:     n.pacedWork(ctx, h.Self),
 		Progress: func(p rounds.Progress) { n.record(ctx, h.Self, p) },
 		Hooks: rounds.Hooks{BeforeRound: func(ctx context.Context, _ uint64) error {
-			sleep(ctx, time.Until(n.began))
+			clock.Sleep(ctx, time.Until(n.began))
 			return ctx.Err()
 		}},
 	})
@@ -203,7 +204,7 @@ func (n *nodeRun) pacedWork(ctx context.Context, p protocol.Party) rounds.Work {
 		}
 
 		takes, err := n.stepTime(p, step)
-		if !sleep(ctx, takes) || err != nil {
+		if !clock.Sleep(ctx, takes) || err != nil {
 			return nil, errors.Join(err, ctx.Err())
 		}
 		n.realTime.Do(func() { update, err = compute() })
@@ -240,15 +241,5 @@ func (n *nodeRun) record(ctx context.Context, by protocol.Party, p rounds.Progre
 
 	if n.completed || n.err != nil {
 		n.stop()
-	}
-}
-
-// sleep reports whether the time has passed before ctx ended.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return ctx.Err() == nil
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/headroom"
 	"consilium/internal/base/panics"
 	"consilium/internal/base/words"
@@ -145,10 +146,8 @@ func (t *Tracker) keepWriting(ctx context.Context, write func(Snapshot) error) {
 			t.hospital.Logger.Error("write the results of a round; the training continues", "study", t.Study.Name, "error", err)
 		}
 
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, pause(len(at.State), time.Since(began), time.Since(started))) {
 			return
-		case <-time.After(pause(len(at.State), time.Since(began), time.Since(started))):
 		}
 	}
 }

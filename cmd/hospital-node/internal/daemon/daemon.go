@@ -12,6 +12,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/home"
 	"consilium/cmd/hospital-node/internal/notify"
+	"consilium/internal/base/clock"
 	"consilium/internal/base/words"
 	"consilium/node"
 	"consilium/node/ipc"
@@ -100,9 +101,7 @@ func (d *daemon) startNotifier(awaitsLock bool) (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	running.Go(func() {
-		select {
-		case <-ctx.Done():
-		case <-time.After(delay):
+		if clock.Sleep(ctx, delay) {
 			d.notifier.Run(ctx)
 		}
 	})

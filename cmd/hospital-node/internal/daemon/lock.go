@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/node/store"
 )
 
@@ -23,10 +24,8 @@ func retryWhileInUse(ctx context.Context, open func() error) error {
 			return err
 		}
 
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, lockInterval) {
 			return err
-		case <-time.After(lockInterval):
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/home"
+	"consilium/internal/base/clock"
 	"consilium/internal/base/durable"
 	"consilium/node"
 	"consilium/node/identity"
@@ -26,10 +27,8 @@ func keepReserve(ctx context.Context, dir string) {
 			_ = durable.FillReserve(dir) // the status warns of a disk that cannot be written
 		}
 
-		select {
-		case <-ctx.Done():
+		if !clock.Sleep(ctx, reserveInterval) {
 			return
-		case <-time.After(reserveInterval):
 		}
 	}
 }
