@@ -257,13 +257,8 @@ func (m *Mapping) text(d *Dictionary, r *Report) string {
 	}
 
 	for _, name := range names {
-		var pairs []string
-		for _, from := range sortedKeys(m.Recode[name]) {
-			to, _ := plainText(m.Recode[name][from])
-			pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
-		}
-		if pairs != nil {
-			fmt.Fprintf(&b, "recode.%s = { %s }\n", tomlKey(name), strings.Join(pairs, ", "))
+		if len(m.Recode[name]) > 0 {
+			fmt.Fprintln(&b, m.recodeLine(name, nil, ""))
 		}
 	}
 	for _, name := range sortedKeys(m.Confirm) {
