@@ -235,8 +235,8 @@ func (p *Program) noisyScale(sum []float64) *Standardiser {
 		// On the scale from −1 to 1, the prior of the mean is 0 ± 1/4, and that of the variance (1/6)² ± 1/16. The floor on the
 		// variance keeps noise from making a standard deviation tiny, which would inflate the feature.
 		half := (f.Max - f.Min) / 2
-		mean := posteriorMean(numbers[0]/rows, p.noisy.noise/rows, 0, 1./4)
-		variance := posteriorMean(squares[0]/rows-float64(mean*mean), p.noisy.noise/rows, 1./36, 1./16)
+		mean := PosteriorMean(numbers[0]/rows, p.noisy.noise/rows, 0, 1./4)
+		variance := PosteriorMean(squares[0]/rows-float64(mean*mean), p.noisy.noise/rows, 1./36, 1./16)
 		z.Mean = append(z.Mean, f.Min+half+float64(mean*half))
 		z.SD = append(z.SD, half*math.Sqrt(max(1./256, variance)))
 		numbers = numbers[1:]
@@ -245,8 +245,8 @@ func (p *Program) noisyScale(sum []float64) *Standardiser {
 	return z
 }
 
-// posteriorMean shrinks a noisy measurement towards the mean of a normal prior.
-func posteriorMean(measured, noiseSD, priorMean, priorSD float64) float64 {
+// PosteriorMean shrinks a noisy measurement towards the mean of a normal prior.
+func PosteriorMean(measured, noiseSD, priorMean, priorSD float64) float64 {
 	a, b := float64(priorSD*priorSD), float64(noiseSD*noiseSD)
 	return (float64(measured*a) + float64(priorMean*b)) / (a + b)
 }

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/model"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/analysis/internal/num"
@@ -130,21 +131,15 @@ func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) en
 // shrinkMoments estimates the mean and the variance of u from the means of u and 2u² − 1, whose noise has the standard deviation meanNoise.
 // isResolved reports whether the variance stands out from the noise.
 func shrinkMoments(first, second, meanNoise float64) (mean, variance float64, isResolved bool) {
-	mean = shrink(min(1, max(-1, first)), meanNoise, 0, priorMeanSD)
+	mean = model.PosteriorMean(min(1, max(-1, first)), meanNoise, 0, priorMeanSD)
 
 	varianceNoise := noiseOfVariance(mean, meanNoise)
 	measured := float64((second+1)/2) - float64(mean*mean)
-	variance = max(smallestVariance, varianceNoise, shrink(measured, varianceNoise, priorVariance, priorVarianceSD))
+	variance = max(smallestVariance, varianceNoise, model.PosteriorMean(measured, varianceNoise, priorVariance, priorVarianceSD))
 	return mean, variance, measured >= max(smallestVariance, varianceNoise)
 }
 
 // noiseOfVariance bounds the standard deviation of the noise in (second + 1)/2 − mean² by meanNoise/2 plus 2·|mean|·meanNoise.
 func noiseOfVariance(mean, meanNoise float64) float64 {
 	return float64(meanNoise * (0.5 + float64(2*math.Abs(mean))))
-}
-
-// shrink returns the posterior mean of a quantity with a normal prior, given a measurement with normal noise.
-func shrink(measured, noise, prior, priorSD float64) float64 {
-	a, b := float64(priorSD*priorSD), float64(noise*noise)
-	return (float64(measured*a) + float64(prior*b)) / (a + b)
 }
