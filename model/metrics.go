@@ -112,3 +112,13 @@ func numberMetrics(sums []float64, label interval, sumError float64) (Metrics, e
 }
 
 func pointer(x float64) *float64 { return &x }
+
+// Descending returns the indices of some values from the largest to the smallest, and those of equal ones in their order.
+func Descending(values []float64) []int {
+	order := make([]int, len(values))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(values[j], values[i]) })
+	return order
+}

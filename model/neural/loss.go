@@ -1,7 +1,6 @@
 package neural
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
@@ -110,11 +109,7 @@ func Cox(times, events []float64) Loss {
 
 // ByTime groups the indices of equal times, the latest first.
 func ByTime(times []float64) (groups [][]int) {
-	order := make([]int, len(times))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(a, b int) int { return cmp.Compare(times[b], times[a]) })
+	order := model.Descending(times)
 
 	for from := 0; from < len(order); {
 		to := from + 1

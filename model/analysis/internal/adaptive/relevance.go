@@ -1,10 +1,10 @@
 package adaptive
 
 import (
-	"cmp"
 	"math"
 	"slices"
 
+	"consilium/model"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/cholesky"
 )
@@ -65,7 +65,7 @@ const (
 // alone, as a height does beside a weight, so it gets its correlation as its width.
 func (f Fit) findPartners() Sum {
 	variances := f.variances()
-	leading := descending(f.relevance)[:min(leaders, f.Features())]
+	leading := model.Descending(f.relevance)[:min(leaders, f.Features())]
 
 	vector := func(row, v []float64) {
 		x := f.straight(row)
@@ -92,14 +92,4 @@ func (f Fit) findPartners() Sum {
 
 	bound := math.Sqrt(clippedMoment * float64(len(leading)) * num.Sum(variances))
 	return Sum{Length: f.Features() * len(leading), bound: bound, vector: vector, learn: learn}
-}
-
-// descending returns the indices of some values from the largest to the smallest, and those of equal ones in their order.
-func descending(values []float64) []int {
-	order := make([]int, len(values))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(values[j], values[i]) })
-	return order
 }

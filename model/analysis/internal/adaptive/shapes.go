@@ -3,6 +3,8 @@ package adaptive
 import (
 	"math"
 	"slices"
+
+	"consilium/model"
 )
 
 // This file chooses the hidden units of a network. Training them would take hundreds of noisy gradients, whereas one sum can try some two
@@ -90,7 +92,7 @@ func (f Fit) candidates() (all []candidate) {
 		}
 	}
 
-	paired := descending(ranks)[:min(maxPaired, len(ranks))]
+	paired := model.Descending(ranks)[:min(maxPaired, len(ranks))]
 	for rank, second := range paired {
 		for _, first := range paired[:rank] {
 			switch s := (shape{form: pair, first: first, second: second}); {
@@ -156,7 +158,7 @@ func (f Fit) chooseShapes(candidates []candidate, r revealed) (chosen []shape) {
 	}
 
 	curves, pairs := f.Curves, f.maxPairs()
-	for _, i := range descending(excesses) {
+	for _, i := range model.Descending(excesses) {
 		c := candidates[i]
 		room := &curves
 		if c.form == pair {

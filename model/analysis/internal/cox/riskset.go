@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"consilium/model"
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
@@ -100,12 +101,7 @@ func (c cohort) latestFirst() []int {
 	if c.from == nil {
 		return nil
 	}
-	order := make([]int, len(c.from))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortStableFunc(order, func(i, j int) int { return cmp.Compare(c.from[j], c.from[i]) })
-	return order
+	return model.Descending(c.from)
 }
 
 // scores returns weights times columns. They are relative to the largest, so that no risk overflows.
