@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
+
+	"consilium/internal/base/words"
 )
 
 // dictionaryJSON is a dictionary as a model's JSON file embeds it, so that predictions read new patients as the training did. Its
@@ -113,9 +115,7 @@ func (d *Dictionary) UnmarshalJSON(data []byte) error {
 		return err
 	}
 	*d = Dictionary{Missing: in.Missing}
-	if !slices.Contains(d.Missing, "") {
-		d.Missing = append(d.Missing, "")
-	}
+	d.Missing = words.Add(d.Missing, "")
 
 	seen := map[string]bool{}
 	for i, v := range in.Variables {

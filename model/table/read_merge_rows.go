@@ -2,6 +2,7 @@ package table
 
 import (
 	"math"
+	"slices"
 )
 
 // emptyCell stands for an empty cell while the rows of patients are merged. table.toml may give an empty cell a meaning, which must not
@@ -54,10 +55,7 @@ func (o *loader) mergeLines() {
 
 // firstValues returns each patient's first value. A patient with nothing but empty cells gets empty.
 func (o *loader) firstValues(values []float64, empty float64) []float64 {
-	merged := make([]float64, len(o.lines))
-	for row := range merged {
-		merged[row] = emptyCell
-	}
+	merged := slices.Repeat([]float64{emptyCell}, len(o.lines))
 
 	for visited, x := range values {
 		// A later row replaces an empty cell or a missing value, but never a value. A gap does not hide an invalid value.

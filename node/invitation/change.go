@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"consilium/internal/base/words"
 	"consilium/node/roster"
 	"consilium/protocol"
 )
@@ -122,9 +123,7 @@ func (s *State) Remove(name string) (member bool, err error) {
 		return false, errors.New("a hospital cannot remove itself: ask another member to do so, or stop its node")
 	case member:
 		s.withdraw(name) // drops the invitation by which the member came
-		if !slices.Contains(s.Removed, name) {
-			s.Removed = append(s.Removed, name)
-		}
+		s.Removed = words.Add(s.Removed, name)
 	case !s.withdraw(name):
 		return false, fmt.Errorf("%s is neither a member nor invited by this hospital", name)
 	// An invitation was withdrawn during the founding, and those that remain must still be enough for the chosen thresholds.

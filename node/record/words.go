@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -196,10 +197,7 @@ func (e Event) began() string {
 const findsData = "Its program finds its data by itself, so the record does not count the patients."
 
 func orSomebody(person string) string {
-	if person == "" {
-		return "Somebody"
-	}
-	return person
+	return cmp.Or(person, "Somebody")
 }
 
 func prefixed(before, text string) string {

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/BurntSushi/toml"
+
+	"consilium/internal/base/words"
 )
 
 // MaxFile limits the text of a study, in bytes.
@@ -66,9 +68,7 @@ func Since(before, now map[string][]byte) string {
 			} else if !hasSettingsUnder(is, parent) {
 				change = parent + " is gone"
 			}
-			if !slices.Contains(found, change) {
-				found = append(found, change)
-			}
+			found = words.Add(found, change)
 		}
 	}
 	if len(found) == 0 {

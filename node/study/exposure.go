@@ -3,6 +3,7 @@ package study
 import (
 	"slices"
 
+	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/protocol"
@@ -118,9 +119,7 @@ func (s *Study) VariablesRead() []string {
 
 	all := slices.Clone(named)
 	for _, v := range d.Only(append(slices.Clone(named), s.populationNames(d)...)).Variables {
-		if !slices.Contains(all, v.Name) {
-			all = append(all, v.Name)
-		}
+		all = words.Add(all, v.Name)
 	}
 	return all
 }

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -25,10 +26,7 @@ const MostDocuments = 10
 
 // Called returns the study's title, or its name if it has none.
 func (s *Study) Called() string {
-	if s.Title != "" {
-		return s.Title
-	}
-	return s.Name
+	return cmp.Or(s.Title, s.Name)
 }
 
 // DocumentTitles returns the titles of the study's documents, in the order of the file.

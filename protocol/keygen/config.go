@@ -1,6 +1,7 @@
 package keygen
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -105,9 +106,7 @@ func (c *Config) validate() error {
 		return errors.New("make a key: set both the function that signs endorsements and the one that verifies them, or neither")
 	}
 
-	if c.Candidates == 0 {
-		c.Candidates = DefaultCandidates
-	}
+	c.Candidates = cmp.Or(c.Candidates, DefaultCandidates)
 	if c.Candidates < minCandidates {
 		return fmt.Errorf("make a key: a batch of %d candidates is too small to distinguish cheating from chance; at least "+
 			"%d are needed", c.Candidates,

@@ -1,6 +1,7 @@
 package spdz
 
 import (
+	"cmp"
 	"fmt"
 	"math/bits"
 	"slices"
@@ -34,12 +35,8 @@ type Config struct {
 }
 
 func (c *Config) setDefaults() {
-	if c.Fraction == 0 {
-		c.Fraction = DefaultFraction
-	}
-	if c.Hiding == 0 {
-		c.Hiding = DefaultHiding
-	}
+	c.Fraction = cmp.Or(c.Fraction, DefaultFraction)
+	c.Hiding = cmp.Or(c.Hiding, DefaultHiding)
 }
 
 // Engine is one party's state in a multiparty computation. All parties must call the same methods in the same order. An error ends

@@ -1,6 +1,7 @@
 package spdz
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 )
@@ -51,9 +52,7 @@ func (e *Engine) checkFits(reach float64, fraction int) error {
 		Needed:    needed,
 		Available: e.magnitude,
 	}
-	if r.Name == "" {
-		r.Name = "a product"
-	}
+	r.Name = cmp.Or(r.Name, "a product")
 
 	if needed > e.magnitude || math.IsNaN(reach) {
 		return &RangeError{r}

@@ -1,6 +1,8 @@
 package dishonest
 
 import (
+	"slices"
+
 	"consilium/protocol/spdz"
 	"consilium/protocol/transfer"
 	"consilium/sharing/wide"
@@ -139,11 +141,7 @@ func (p *party) deal(own []wide.Element, counts []int) ([]*authenticated, error)
 
 // equalCounts returns a list with the same count for every party.
 func (p *party) equalCounts(count int) []int {
-	counts := make([]int, p.n+1)
-	for j := range counts {
-		counts[j] = count
-	}
-	return counts
+	return slices.Repeat([]int{count}, p.n+1)
 }
 
 // sharesOf converts the values [from, to) of an owner into this party's SPDZ shares. The owner's share is the value itself, and the

@@ -1,9 +1,11 @@
 package dishonest
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"io"
+	"slices"
 
 	"consilium/protocol/interactive"
 	"consilium/protocol/spdz"
@@ -74,9 +76,7 @@ func New(c *interactive.Channel, cfg Config) (*spdz.Engine, error) {
 
 func newParty(c *interactive.Channel, cfg Config) (*party, error) {
 	cfg.Dishonest = true
-	if cfg.Hiding == 0 {
-		cfg.Hiding = DefaultHiding
-	}
+	cfg.Hiding = cmp.Or(cfg.Hiding, DefaultHiding)
 
 	if cfg.Random == nil {
 		return nil, fmt.Errorf("begin computing: no source of randomness")
@@ -148,10 +148,7 @@ func (p *party) exchange(to [][]byte) ([][]byte, error) {
 
 // exchangeAll sends body to all other parties and returns what each of them sent.
 func (p *party) exchangeAll(body []byte) ([][]byte, error) {
-	to := make([][]byte, p.n+1)
-	for j := range to {
-		to[j] = body
-	}
+	to := slices.Repeat([][]byte{body}, p.n+1)
 	return p.exchange(to)
 }
 

@@ -1,6 +1,7 @@
 package learning
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -66,9 +67,7 @@ func NewPlan(p *model.Program, parties int, s Settings) (*Plan, error) {
 		return nil, fmt.Errorf("train on shares: trainer %q works on sums of updates; on shares it is fedsgd", plan.Trainer)
 	}
 
-	if s.Reveal == "" {
-		s.Reveal = RevealWeights
-	}
+	s.Reveal = cmp.Or(s.Reveal, RevealWeights)
 
 	if parties == 2 {
 		if err := s.checkBetweenTwo(plan.Task); err != nil {

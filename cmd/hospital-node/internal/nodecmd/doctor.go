@@ -292,11 +292,7 @@ func (r *doctorReport) examineNode(s node.Status, home node.Settings) {
 		if r.isLeftOut = s.Health != nil && s.Health.LeftOut != ""; r.isLeftOut {
 			r.Notes = slices.Insert(r.Notes, 0, s.Health.LeftOut)
 		}
-		for _, problem := range problemsOf(s) {
-			if !slices.Contains(r.Problems, problem) {
-				r.Problems = append(r.Problems, problem)
-			}
-		}
+		r.Problems = words.Add(r.Problems, problemsOf(s)...)
 		return
 	}
 	if home.Metrics == "" {

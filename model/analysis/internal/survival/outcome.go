@@ -157,10 +157,7 @@ func (l Outcome) begins(rows *table.Table, row int) float64 {
 // NelsonAalen returns each patient's cumulative hazard from entry to exit, by the Nelson–Aalen estimate within this hospital.
 func (l Outcome) NelsonAalen(rows *table.Table) []float64 {
 	ends := rows.Columns[l.Exit.Name]
-	begins := make([]float64, rows.Rows)
-	for i := range begins {
-		begins[i] = math.Inf(-1)
-	}
+	begins := slices.Repeat([]float64{math.Inf(-1)}, rows.Rows)
 	if l.Entry != nil {
 		begins = rows.Columns[l.Entry.Name]
 	}
