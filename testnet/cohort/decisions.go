@@ -92,7 +92,7 @@ func (c *Cohort) variablesFor(columns []string) (names []string) {
 
 		plain := table.PlainName(column, "_")
 		for _, v := range c.Dictionary.Variables {
-			if table.PlainName(v.Label+" "+v.Unit, "_") == plain {
+			if plain != "" && table.PlainName(v.Label+" "+v.Unit, "_") == plain { // an empty name must not match every unlabelled variable
 				names = append(names, v.Name)
 			}
 		}

@@ -47,6 +47,10 @@ func TestARehearsalAsksAboutTheVariablesThatItUses(t *testing.T) {
 	requireDecision(t, read(file, named))
 	named.Inputs = []string{"sex", "Sodium"}
 	requireDecision(t, read(file, named), line)
+
+	unlabelled := tempFile(t, "dictionary.toml", "[variable]\nage = { range = [0, 120] }\nsodium = { range = [0, 1000] }\n")
+	_, err := FromFiles(t.Context(), unlabelled, []string{file}, 3, asking("lm(age ~ .)"))
+	requireDecision(t, err, line)
 }
 
 func TestARehearsalCountsStrayCodesAsMissing(t *testing.T) {
