@@ -57,7 +57,7 @@ func TestEveryCommandTakesOrExcusesEveryFlag(t *testing.T) {
 		demoCommand:    {"demo", ""},
 		sweepCommand:   {"sim --away=0", "adaptive colluders crypto modulus random-faults sliced tolerate-liars values"},
 		upCommand:      {"testnet up", "dir interpreter"},
-		proposeCommand: {"study propose --home=" + home, "again as differs-from draft folder home reveals"},
+		proposeCommand: {"study propose --home=" + home, "again as beyond-budget differs-from draft examples-per-patient folder home reveals"},
 	} {
 		cmd, _, err := newRoot(&cli.App{}).Find(strings.Fields(c.line))
 		require.NoError(t, err)
