@@ -364,8 +364,8 @@ func TestAdaptiveModelsPredictWithoutRanges(t *testing.T) {
 		if mse, stated := a.Glance["mse"]; stated && !(math.Abs(float64(mse)/ofModel-1) <= 0.3) {
 			t.Errorf("%s states a squared error of %v, want about %v", adaptiveCalls[i], mse, ofModel)
 		}
-		const want = "Inputs: age, marker (with gaps), smoker (4 levels, of which pipe is too rare for a weight of its own). " +
-			"Too rare for this noise: dialysis."
+		const want = "Inputs: age, marker (a missing value has its own weight), " +
+			"smoker (4 levels, of which pipe is too rare for a weight of its own). Too rare for this noise: dialysis."
 		if !strings.Contains(a.Note, want) || a.Rows.Told() != 2000 {
 			t.Errorf("%s has %d patients and the note %q, want 2000 and %q", adaptiveCalls[i], a.Rows.Told(), a.Note, want)
 		}

@@ -13,6 +13,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/cryptotest"
 	"testing/synctest"
 	"time"
 
@@ -87,12 +88,16 @@ type member struct {
 // simulate runs a test on n running hospitals with tables.
 func simulate(t *testing.T, n int, test func(*testing.T, *federation)) {
 	durable.SkipFlush = true // also in long runs, since no machine stops
+	fixNoise(t, 1)
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, nodetest.Honest(t, n), node.Settings{}, nil)
 		f.startAll()
 		test(t, f)
 	})
 }
+
+// fixNoise seeds the identities that the test generates next, and so the noise of their private studies.
+func fixNoise(t *testing.T, seed uint64) { cryptotest.SetGlobalRandom(t, seed) }
 
 // newFederation prepares the homes of a network, and starts no node.
 func newFederation(t *testing.T, network *nodetest.Federation, settings node.Settings, programs *sandbox) *federation {

@@ -148,6 +148,7 @@ func membersOf(hospitals []*hospital) (members []*member) {
 
 // play runs a script on a new federation, and then judges the homes.
 func (d *desk) play(t *testing.T, thresholds protocol.Thresholds, seed uint64, script func(*schedule)) {
+	fixNoise(t, seed)
 	synctest.Test(t, func(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		s := &schedule{federation: d.found(t, thresholds), desk: d, random: random, world: drawWorld(seed)}
