@@ -50,11 +50,16 @@ func TestAnExactNetworkWinsOnTheGuidesTables(t *testing.T) {
 		}
 	}
 
+	gain := 0.0
 	for i, name := range hospitals {
+		gain += (joint[i] - alone[i]) / splits / float64(len(hospitals))
 		t.Logf("%s: joint %.3f, alone %.3f", name, joint[i]/splits, alone[i]/splits)
-		if alone[i] == 0 || !((joint[i]-alone[i])/splits >= 0.02) {
-			t.Errorf("the joint network is not 2 points better at %s", name)
+		if alone[i] == 0 || !((joint[i]-alone[i])/splits > 0) {
+			t.Errorf("the joint network is no better at %s", name)
 		}
+	}
+	if !(gain >= 0.04) {
+		t.Errorf("the mean gain in accuracy is %.3f, want at least 0.04", gain)
 	}
 }
 

@@ -47,3 +47,21 @@ func (a Apart) String() string {
 	return fmt.Sprintf("Apart from this budget, %s has epsilon = %.2f for each example. A patient with %d examples has about %.1f.",
 		a.Study, a.Epsilon, a.Examples, privacy.Guarantee{Epsilon: a.Epsilon, Delta: Delta}.OfGroup(a.Examples))
 }
+
+// describeApart returns the sentences on some such studies, each after a space. Their costs add up in ρ.
+func describeApart(studies []Apart) (text string) {
+	var rho float64
+	stated := 0
+	for _, a := range studies {
+		text += " " + a.String()
+		if a.Examples > 0 {
+			rho += float64(a.Examples) * float64(a.Examples) * privacy.Rho(a.Epsilon, Delta)
+			stated++
+		}
+	}
+
+	if stated > 1 {
+		text += fmt.Sprintf(" With those examples in all %d studies, a patient has about %.1f.", stated, privacy.Epsilon(rho, Delta))
+	}
+	return text
+}

@@ -34,6 +34,15 @@ func TestOnlyOneExampleForEachPatientCountsInTheBudget(t *testing.T) {
 		t.Errorf("got %v, want a refusal for the budget", err)
 	}
 	require.NoError(t, pay("beats", 2))
+	expect(2.9, 3, 2, "in all 2 studies, a patient has about 22.")
+
+	// The next approver reads of them, too.
+	h.allow(8)
+	for _, next := range []Bill{bill("next"), {Charge: privacy.Charge{Rho: 0.01}}} {
+		if long, short, _ := next.Describe(h.dir); !strings.Contains(long, "slices has") || !strings.Contains(short, "slices has") {
+			t.Errorf("approvers read %q and %q", long, short)
+		}
+	}
 
 	// A correction lists the study, and frees nothing.
 	require.NoError(t, pay("scans", 3))

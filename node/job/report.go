@@ -289,6 +289,8 @@ type programReport struct {
 	Refused  map[string]int     `json:"refused"`
 	Traffic  node.Traffic       `json:"traffic"`
 	Warnings []string           `json:"warnings,omitempty"` // that the model may be useless, or was not judged
+
+	guarantee string
 }
 
 func (program) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
@@ -311,6 +313,8 @@ func (program) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 		Metrics:  trained.Metrics,
 		Refused:  h.Refusals(),
 		Traffic:  h.Traffic.Read(),
+
+		guarantee: plan.Guarantee(),
 	}
 	if o.Finished {
 		r.Model = filepath.Join(j.Folder(), results.TensorsFile)
@@ -328,6 +332,9 @@ func (r *programReport) Text() string {
 	}
 
 	text := fmt.Sprintf("%d rounds of %s. %s\nThe model is %s.\n", r.Rounds, r.Study, results.Metrics(r.Metrics), r.Model)
+	if r.guarantee != "" {
+		text += r.guarantee + "\n"
+	}
 	for _, warning := range r.Warnings {
 		text += words.Printable(warning) + "\n"
 	}

@@ -147,7 +147,8 @@ func readTrained(folder, file string) (*Trained, error) {
 	}
 
 	t := &Trained{Study: about.Study, Variables: about.Variables, Dictionary: about.Dictionary, Folder: about.Folder, Number: about.Number}
-	// The plan only serves to read the model and to predict, which a hospital does alone: hence one party.
+	// The plan only serves to read the model and to predict, which a hospital does alone: hence one party, and no keys of DP-SGD.
+	about.Settings.Sampling, about.Settings.Clip, about.Settings.MetricRanges = 0, 0, nil
 	t.Plan, err = trainer.NewPlan(trainer.Plan{
 		Settings: about.Settings,
 		Bundle:   bundle,

@@ -10,8 +10,10 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/budget"
+	"consilium/node/job"
 	"consilium/node/policy"
 	"consilium/node/record"
+	"consilium/node/results"
 	"consilium/node/study/proposal"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
@@ -23,6 +25,9 @@ func TestEachApproverStatesTheMostExamplesOfAPatient(t *testing.T) {
 
 	f := newRealFederation(t, 3)
 	f.packProgram()
+	for i := range f.services {
+		f.alter(i, func(s *Service) { s.writeResults = job.Place.Write })
+	}
 	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[2], policy.File), []byte("require.noise = true\n"), 0o600))
 	bundle := &trainer.Bundle{}
 	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
@@ -61,6 +66,13 @@ func TestEachApproverStatesTheMostExamplesOfAPatient(t *testing.T) {
 
 	for i, isApart := range []bool{false, true, false} {
 		f.wait(i, "scans", proposal.Finished)
+		done := f.until(i, "scans", "has results", func(l Listed) bool { return l.Results != "" })
+		_, err := results.ReadTrained(done.Results) // as predict does
+		require.NoError(t, err)
+		if shown, err := f.services[i].Show(t.Context(), "scans", ""); err != nil || strings.Contains(shown.Text, job.AskForStatement) {
+			t.Errorf("the finished study still asks for a statement (%v)", err)
+		}
+
 		balance := await.State(t, "the study is charged", func() (budget.Balance, bool) {
 			b, err := budget.ReadBalance(f.Homes[i])
 			return b, err == nil && (b.Spent > 0 || b.Apart != nil)

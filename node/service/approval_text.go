@@ -177,7 +177,9 @@ func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
 
 	both("Stronger", study.SuggestColluders(shown.Spec, e.Roster.Thresholds()))
 	noise, cost := describeNoise(j)
-	both("You state", describeStatement(j))
+	if !shown.State.Closed() {
+		both("You state", describeStatement(j))
+	}
 	either(Line{"Noise", noise}, Line{"Privacy budget", cost})
 	either(Line{"Answers", answersText(shown.Decisions)}, Line{"Decisions", describeDecisions(shown.Decisions, shown.Now)})
 

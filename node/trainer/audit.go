@@ -154,7 +154,7 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst,
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
 	again = *b
 	trial := cfg.renamedForTrial(0)
-	trial.trialEnv = compareFitted
+	trial.trialEnv = CompareFitted
 	if hasOthers && Inspect(ctx, trial, &again, s) == nil && !isFirst {
 		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !isDifference(fault) })
 	}

@@ -7,11 +7,12 @@ import (
 	"consilium/internal/base/words"
 )
 
-// A script that fits an encoder, a scaler or class weights to its hospital's data prepares each hospital's examples differently. No
-// trial can vary a folder well enough to show that, but a rehearsal has all hospitals, and can compare what they have fitted.
+// A script that fits an encoder, a scaler or class weights to its hospital's data prepares each hospital's examples differently. The
+// examples of a folder do not show that, but what the script has fitted can be compared: between a rehearsal's hospitals, or between
+// the halves of one hospital's folder.
 
-// compareFitted makes the Python library of a trial describe what the script has fitted.
-const compareFitted = "CONSILIUM_COMPARE_FITTED=1"
+// CompareFitted, in its environment, makes the Python library of a trial describe what the script has fitted.
+const CompareFitted = "CONSILIUM_COMPARE_FITTED=1"
 
 // fitted is the digest of one such object at one hospital. _checks/fitted.py computes it.
 type fitted struct {
@@ -36,6 +37,17 @@ func findUnlikeFitted(hospitals [][]fitted, hasPassedTrials bool) (faults []stri
 	return faults
 }
 
+// CompareHalves adds the faults of what trials on parts of one folder have fitted differently. Half of a folder may rightly lack a class
+// or change a Dataset's period, so only transformers and the tensors of the loss count.
+func (b *Bundle) CompareHalves(trials []*Bundle) {
+	var halves [][]fitted
+	for _, trial := range trials {
+		isOther := func(f fitted) bool { return f.Kind != "transformer" && f.Kind != "loss" }
+		halves = append(halves, slices.DeleteFunc(slices.Clone(trial.fitted), isOther))
+	}
+	b.addFaults(findUnlikeFitted(halves, false))
+}
+
 func (f fitted) fault() string {
 	class := fmt.Sprintf("%.80s", words.Printable(f.Class))
 	switch f.Kind {
@@ -53,12 +65,12 @@ func (f fitted) fault() string {
 	remedy := "Write its figures into the script, or fit it to public data and pack it with --file"
 	switch class {
 	case "StandardScaler", "MinMaxScaler", "MaxAbsScaler", "RobustScaler":
-		remedy = "Use consilium.StandardScaler in its place"
+		remedy = "Use consilium.StandardScaler in its place, with bounds in a private study"
 	case "LabelEncoder", "LabelBinarizer", "MultiLabelBinarizer", "OneHotEncoder", "OrdinalEncoder":
 		remedy = "Give it a fixed list of all classes or categories"
 	case "SimpleImputer", "KNNImputer", "IterativeImputer":
 		remedy = "Fill missing values with a fixed number, or with 0 after consilium.StandardScaler"
 	}
-	return fmt.Sprintf("The script fits scikit-learn's %s to each hospital's own data, and it differs between the hospitals. If the "+
+	return fmt.Sprintf("The script fits scikit-learn's %s to each hospital's own data, so it differs between the hospitals. If the "+
 		"examples pass through it, the training will differ from the pooled one. %s.", class, remedy) + codeRows
 }

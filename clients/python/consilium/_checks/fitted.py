@@ -1,4 +1,4 @@
-"""Digests of what a script has fitted to its hospital's data. node/trainer/audit_fitted.go compares those of a rehearsal's hospitals."""
+"""Digests of what a script has fitted to its hospital's data. node/trainer/audit_fitted.go compares them."""
 import hashlib
 from collections.abc import Iterator, Mapping
 from typing import Any

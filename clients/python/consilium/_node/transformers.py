@@ -1,4 +1,4 @@
-"""Notes what scikit-learn's transformers learn, in the trials by which a rehearsal compares its hospitals. A node never sets the variable.
+"""Notes what scikit-learn's transformers learn, in the trials that compare hospitals, or the halves of a folder. A node never sets the variable.
 
 A script often keeps only the result of fit_transform, or fits one encoder to each column in turn, so it is too late to look at fit."""
 import os, sys, traceback

@@ -48,8 +48,9 @@ type initialCheck struct {
 	public    map[string]os.FileInfo // files that the trials neither vary nor search
 
 	trials       int
-	hashesDiffer bool         // a trial has had other frozen tensors among those that stay at the hospitals
-	files        []reads.File // of the folder, with those that the latest trial has varied
+	hashesDiffer bool              // a trial has had other frozen tensors among those that stay at the hospitals
+	files        []reads.File      // of the folder, with those that the latest trial has varied
+	halves       []*trainer.Bundle // of the trials on a part of the folder
 }
 
 // verdict says how the untrained model of a part of the data compares with that of the whole.
@@ -131,7 +132,7 @@ func (c *initialCheck) comparePinned(ctx context.Context) comparison {
 	pinned := *c
 	pinned.isTestnet = false
 	pinned.cfg.Command = append([]string{"/usr/bin/env", "CONSILIUM_PIN_SEEDS=1"}, c.cfg.Command...)
-	defer func() { c.trials = pinned.trials }()
+	defer func() { c.trials, c.halves = pinned.trials, pinned.halves }()
 
 	whole := pinned.inspect(ctx, pinned.cfg)
 	if whole == nil {
@@ -216,7 +217,12 @@ func (c *initialCheck) inspectHalf(ctx context.Context, others bool) *trainer.Bu
 		return nil
 	}
 	cfg.Admit = func() (reads.Data, error) { return reads.Data{Folder: cfg.DataFolder, View: view}, nil }
-	return c.inspect(ctx, cfg)
+	cfg.Command = append([]string{"/usr/bin/env", trainer.CompareFitted}, cfg.Command...)
+	half := c.inspect(ctx, cfg)
+	if half != nil {
+		c.halves = append(c.halves, half)
+	}
+	return half
 }
 
 // inspect returns the bundle that another launch gives, or nil if that fails or has a model of another size.

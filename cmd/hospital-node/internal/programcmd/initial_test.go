@@ -193,3 +193,30 @@ for task in consilium.rounds([("head", np.zeros(2, "f4")), ("%s", np.resize(%s, 
 		}
 	}
 }
+
+func TestProgramCheckRefusesWhatAScriptFitsToItsFolder(t *testing.T) {
+	python := long.Torch(t)
+	labs := "sodium,urea\n"
+	for i := range 60 {
+		labs += fmt.Sprintf("%d.5,%d.25\n", 130+i*i%53, i)
+	}
+
+	for rows, want := range map[string]string{"x": "fits scikit-learn's RobustScaler", "[[130, 0], [180, 60]]": ""} {
+		t.Chdir(t.TempDir())
+		require.NoError(t, os.Mkdir("data", 0o700))
+		require.NoError(t, os.WriteFile("data/labs.csv", []byte(labs), 0o600))
+		text := "import consilium, numpy as np, torch\nfrom sklearn.preprocessing import RobustScaler\n" +
+			"x = np.loadtxt('data/labs.csv', delimiter=',', skiprows=1)\n" +
+			"x = torch.tensor(RobustScaler().fit(" + rows + ").transform(x)).float()\ntorch.manual_seed(0)\n" +
+			"consilium.fit(torch.nn.Linear(1, 1), torch.utils.data.TensorDataset(x[:, :1], x[:, 1:]), torch.nn.MSELoss())\n"
+		require.NoError(t, os.WriteFile("train.py", []byte(text), 0o600))
+
+		f := &CheckFlags{Out: "program.toml", estimate: estimateFlags{hospitals: 4, line: 100}}
+		f.Command = []string{python, "train.py"}
+		f.Reads = "data"
+		_, err := checkProgram(t.Context(), &cli.App{Stdout: io.Discard, Stderr: io.Discard}, f)
+		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("fitted to %s: got %v, want %q", rows, err, want)
+		}
+	}
+}
