@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"math"
 	"os"
 	"os/exec"
@@ -173,9 +174,9 @@ func TestAProposedProgramGetsTheSpellingThatItReads(t *testing.T) {
 	w.write("bern.csv", strings.Replace(w.read("bern.csv"), "age", "Age", 1))
 	w.startTestnet(threeTables)
 
-	const propose = "study propose --home testnet/bern --program '/usr/bin/python3 train.py' --exact --setting own=true"
+	const propose = "study propose --home testnet/bern --program '/usr/bin/python3 train.py' --exact"
 	for _, name := range []string{"age", "Age"} {
-		w.write("train.py", strings.Replace(countingProgram, `"age"`, strconv.Quote(name), 1))
+		w.write("train.py", fmt.Sprintf("import consilium\nconsilium.table()[%q]\n", name)+countingProgram)
 		w.expect(w.run(exitInput, propose), "nothing is proposed yet", "\n"+name+" ")
 	}
 

@@ -18,10 +18,11 @@ import (
 	"consilium/node/roster"
 )
 
-// constantProgram announces a model of one weight, and then waits.
+// constantProgram announces a model of one weight, and then waits, except in the trials that precede a training.
 const constantProgram = `read -r start
 echo '{"type":"model","metrics":["loss"],"tensors":[{"name":"w","dtype":"F32","shape":[1]}],"bytes":4}'
 printf '\0\0\0\0'
+case $start in *-trial-*) exit ;; esac
 cat >/dev/null
 `
 

@@ -20,16 +20,16 @@ import (
 	"consilium/model"
 )
 
-// writeValley writes threeTables, whose risk is lowest at a sodium of 140. Glucose has no effect, and is lower at Chur, though
-// not by so much that the node would ask for its unit.
+// writeValley writes threeTables, whose risk is lowest at a sodium of 140. Glucose has no effect, and is lower at Chur. It
+// overlaps with that of the others, so nobody asks for its unit.
 func (w *workspace) writeValley() {
 	random := rand.New(rand.NewPCG(1, 2))
-	for i, g := range []struct{ least, spread float64 }{{60, 200}, {60, 200}, {25, 10}} {
+	for i, g := range []struct{ least, spread float64 }{{20, 400}, {20, 400}, {25, 10}} {
 		rows := "sodium,glucose,ill\n"
 		for range 500 {
 			sodium := 130 + random.IntN(21)
 			risk := model.Sigmoid(math.Pow(float64(sodium-140), 2)/20 - 2)
-			rows += fmt.Sprintf("%d,%.1f,%d\n", sodium, g.least+g.spread*random.Float64(), int(risk+random.Float64()))
+			rows += fmt.Sprintf("%d,%.1f,%d\n", sodium, g.least+g.spread*math.Pow(random.Float64(), 2), int(risk+random.Float64()))
 		}
 		w.write(strings.Fields(threeTables)[i], rows)
 	}
