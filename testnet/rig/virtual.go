@@ -23,7 +23,7 @@ import (
 // with ctx. f must start everything itself, since channels and timers from outside stop the clock.
 //
 // The standard library has such a clock only in package testing/synctest, and only for tests. synctest.Test needs a *testing.T
-// only to exist, as long as no code fails it, so an empty one is enough. That was measured with Go 1.26, and TestVirtualTime
+// only to exist, as long as no code fails it, so an empty one is enough. That was measured with Go 1.27, and TestVirtualTime
 // watches it. testing.RunTests, the official way to a *testing.T, runs nothing in a program that `go test` has not built. It goes
 // through a list of processor counts that only testing.M.Run fills, and that one parses the command line and prints PASS.
 //

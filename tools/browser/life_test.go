@@ -175,9 +175,9 @@ func TestLinks(t *testing.T) {
 	anna := open(t)
 	link := f.must("page", "--for", "Anna Weber", "--home", f.home("east"))
 	east := link[:strings.Index(link, "/enter/")]
-	do(t, anna, "enters", chromedp.Navigate(link), signIn(), chromedp.Click(".button", chromedp.ByQuery), says("does East take part?"))
+	do(t, anna, "enters", chromedp.Navigate(link), signIn(), chromedp.Click(chromedp.CSS(".button")), says("does East take part?"))
 	var study string
-	do(t, anna, "signs out", chromedp.Location(&study), chromedp.Click("footer button", chromedp.ByQuery), says("First time here?"))
+	do(t, anna, "signs out", keep(chromedp.Location(), &study), chromedp.Click(chromedp.CSS("footer button")), says("First time here?"))
 	look(t, anna, "sign-in", "")
 	do(t, anna, "follows a link", chromedp.Navigate(study), says("Passphrase"), chromedp.SendKeys("#name", "Anna Weber"),
 		chromedp.SendKeys("#passphrase", "four plain words here"+kb.Enter), says("does East take part?"))

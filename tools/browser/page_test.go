@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
@@ -34,7 +35,7 @@ func open(t *testing.T, more ...chromedp.ExecAllocatorOption) context.Context {
 	t.Cleanup(done)
 	ctx, done = chromedp.NewContext(ctx)
 	t.Cleanup(done)
-	if err := chromedp.Run(ctx); err != nil { // the browser lives as long as this context
+	if err := chromedp.Do(ctx); err != nil { // the browser lives as long as this context
 		t.Fatalf("start Chromium: %v", err)
 	}
 	return ctx
@@ -43,26 +44,56 @@ func open(t *testing.T, more ...chromedp.ExecAllocatorOption) context.Context {
 // hangs is when something hangs, also on a busy machine.
 const hangs = 5 * time.Minute
 
-func do(t *testing.T, browser context.Context, what string, actions ...chromedp.Action) {
+func do(t *testing.T, browser context.Context, what string, actions ...step) {
 	t.Helper()
 	ctx, done := context.WithTimeout(browser, hangs)
 	defer done()
-	if err := chromedp.Run(ctx, actions...); err != nil {
-		var text string
-		_ = chromedp.Run(browser, chromedp.Evaluate("document.body.innerText", &text))
+	if err := chromedp.Do(ctx, actions...); err != nil {
+		text, _ := chromedp.Run(browser, chromedp.Evaluate[string]("document.body.innerText"))
 		t.Fatalf("%s: %v; the page says:\n%s", what, err, text)
 	}
 }
 
+// step is an action without a result.
+type step = chromedp.Action[chromedp.Void]
+
+// keep makes a step of an action, and stores its result.
+func keep[T any](action chromedp.Action[T], result *T) step {
+	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) (err error) {
+		*result, err = action(ctx, tab)
+		return err
+	})
+}
+
+// evaluate stores the value of an expression.
+func evaluate[T any](expression string, result *T) step {
+	return keep(chromedp.Evaluate[T](expression), result)
+}
+
+// script runs JavaScript for its effect.
+func script(text string) step { return chromedp.Evaluate[chromedp.Void](text) }
+
+// command sends one command of the DevTools protocol.
+func command[P any](c cdp.Command[P, cdp.Empty], parameters P) step {
+	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
+		_, err := cdp.Call(ctx, tab, c, parameters)
+		return err
+	})
+}
+
+// prefer sets a media feature, such as the colour scheme.
+func prefer(feature, value string) step {
+	return command(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: []*emulation.MediaFeature{{Name: feature, Value: value}}})
+}
+
 // says waits until the page has a text, also one that is still to be opened.
-func says(text string) chromedp.Action {
-	return chromedp.ActionFunc(func(ctx context.Context) error {
+func says(text string) step {
+	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		for {
-			var has bool
-			if err := chromedp.Evaluate(fmt.Sprintf("document.body.innerText.includes(%q)", text), &has).Do(ctx); err == nil && has {
+			if has, err := chromedp.Evaluate[bool](fmt.Sprintf("document.body.innerText.includes(%q)", text))(ctx, tab); err == nil && has {
 				return nil
 			}
-			if err := chromedp.Sleep(50 * time.Millisecond).Do(ctx); err != nil {
+			if _, err := chromedp.Sleep(50*time.Millisecond)(ctx, tab); err != nil {
 				return fmt.Errorf("it does not say %q: %w", text, err)
 			}
 		}
@@ -70,19 +101,19 @@ func says(text string) chromedp.Action {
 }
 
 // click is for a page that renews itself: it presses what is there at that moment.
-func click(selector string) chromedp.Action {
-	return chromedp.Evaluate(fmt.Sprintf("document.querySelector(%q).click()", selector), nil)
+func click(selector string) step {
+	return script(fmt.Sprintf("document.querySelector(%q).click()", selector))
 }
 
 // tabTo presses the tab key until the element with this text has the focus, and fails if none comes to have it.
-func tabTo(text string) chromedp.Action {
-	return chromedp.ActionFunc(func(ctx context.Context) error {
+func tabTo(text string) step {
+	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		for range 60 {
-			if err := chromedp.KeyEvent(kb.Tab).Do(ctx); err != nil {
+			if _, err := chromedp.KeyEvent(kb.Tab)(ctx, tab); err != nil {
 				return err
 			}
-			var has string
-			if err := chromedp.Evaluate("document.activeElement.innerText || document.activeElement.id", &has).Do(ctx); err != nil {
+			has, err := chromedp.Evaluate[string]("document.activeElement.innerText || document.activeElement.id")(ctx, tab)
+			if err != nil {
 				return err
 			}
 			if strings.Contains(has, text) {
@@ -94,8 +125,8 @@ func tabTo(text string) chromedp.Action {
 }
 
 // signIn is for the page of a link.
-func signIn() chromedp.Action {
-	return chromedp.Tasks{says("Choose a passphrase"), tabTo("passphrase"), chromedp.KeyEvent("four plain words here"), chromedp.KeyEvent(kb.Enter), chromedp.WaitVisible("nav")}
+func signIn() step {
+	return chromedp.Steps(says("Choose a passphrase"), tabTo("passphrase"), chromedp.KeyEvent("four plain words here"), chromedp.KeyEvent(kb.Enter), chromedp.WaitVisible("nav"))
 }
 
 // enter has somebody open the link to a hospital's page, and is where that is.
@@ -107,12 +138,12 @@ func (f *federation) enter(browser context.Context, home, name string) (page str
 }
 
 // approve is for the page on which a study waits. It ticks the boxes of some consents first.
-func approve(consents ...string) chromedp.Action {
-	tasks := chromedp.Tasks{chromedp.Click(".button", chromedp.ByQuery), chromedp.WaitVisible("form.decide")}
+func approve(consents ...string) step {
+	steps := []step{chromedp.Click(chromedp.CSS(".button")), chromedp.WaitVisible("form.decide")}
 	for _, code := range consents {
-		tasks = append(tasks, chromedp.Click("input[name=accept][value="+code+"]", chromedp.ByQuery))
+		steps = append(steps, chromedp.Click(chromedp.CSS("input[name=accept][value="+code+"]")))
 	}
-	return append(tasks, chromedp.Click("button[value=yes]", chromedp.ByQuery), chromedp.WaitNotPresent("form.decide"))
+	return chromedp.Steps(append(steps, chromedp.Click(chromedp.CSS("button[value=yes]")), chromedp.WaitNotPresent("form.decide"))...)
 }
 
 // TestPage: two people who never open a terminal approve a study: one by keyboard alone, one without script.
@@ -126,15 +157,15 @@ func TestPage(t *testing.T) {
 	look(t, anna, "study", "")
 	do(t, anna, "approves", tabTo("note"), tabTo("Reject"), tabTo("Approve"), chromedp.KeyEvent(" "), says("West has not decided yet."))
 
-	do(t, ben, "without script", emulation.SetScriptExecutionDisabled(true))
+	do(t, ben, "without script", command(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
 	f.enter(ben, "west", "Ben Gut")
 	do(t, anna, "goes back", chromedp.Navigate(east+"/"), chromedp.WaitVisible("nav"))
 	do(t, ben, "approves", approve())
 	do(t, anna, "sees the end come by itself", says("Finished"))
 	f.until("results/pilot", "study", "watch", "pilot", "--home", f.home("east"))
 
-	do(t, anna, "reads the results", chromedp.Navigate(east+"/studies"), chromedp.Click("td a", chromedp.ByQuery), says("Read the results"),
-		chromedp.Click("a.button", chromedp.ByQuery), says("What heart disease is related to"))
+	do(t, anna, "reads the results", chromedp.Navigate(east+"/studies"), chromedp.Click(chromedp.CSS("td a")), says("Read the results"),
+		chromedp.Click(chromedp.CSS("a.button")), says("What heart disease is related to"))
 	look(t, anna, "results", "")
 	for _, view := range []string{"", "studies", "hospitals", "record"} {
 		look(t, anna, view, east+"/"+view)
@@ -146,7 +177,7 @@ func TestPage(t *testing.T) {
 func look(t *testing.T, browser context.Context, name, address string) {
 	t.Helper()
 	if address != "" {
-		do(t, browser, name, chromedp.Navigate(address), chromedp.WaitVisible("main", chromedp.ByQuery))
+		do(t, browser, name, chromedp.Navigate(address), chromedp.WaitVisible(chromedp.CSS("main")))
 	}
 	for _, width := range []int64{1600, 1280, 390} {
 		lookAt(t, browser, cmp.Or(name, "now"), width, 900)
@@ -159,8 +190,8 @@ func lookAt(t *testing.T, browser context.Context, name string, width, height in
 	for _, scheme := range []string{"light", "dark"} {
 		var low []string
 		var wide int64
-		do(t, browser, name, emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}),
-			chromedp.EmulateViewport(width, height), chromedp.Evaluate(contrast, &low), chromedp.Evaluate("document.documentElement.scrollWidth", &wide))
+		do(t, browser, name, prefer("prefers-color-scheme", scheme),
+			chromedp.EmulateViewport(width, height), evaluate(contrast, &low), evaluate("document.documentElement.scrollWidth", &wide))
 		if len(low) > 0 {
 			t.Errorf("%s, %s, %d px: contrast below 4.5: %s", name, scheme, width, strings.Join(low, "; "))
 		}
@@ -170,7 +201,7 @@ func lookAt(t *testing.T, browser context.Context, name string, width, height in
 
 		if folder := os.Getenv("CONSILIUM_PICTURES"); folder != "" {
 			var png []byte
-			do(t, browser, name, chromedp.FullScreenshot(&png, 100))
+			do(t, browser, name, keep(chromedp.FullScreenshot(100), &png))
 			if err := os.WriteFile(filepath.Join(folder, fmt.Sprintf("%s-%d-%s.png", name, width, scheme)), png, 0o600); err != nil {
 				t.Fatal(err)
 			}

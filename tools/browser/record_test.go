@@ -28,8 +28,8 @@ func TestAKilledHospitalsRecord(t *testing.T) {
 
 	east := f.enter(anna, "east", "Anna Weber")
 	look(t, anna, "long-purpose", east+"/")
-	do(t, anna, "presses Enter in the form", chromedp.Click(".button", chromedp.ByQuery), chromedp.WaitVisible("form.decide"),
-		chromedp.Evaluate(`document.forms[0].onsubmit = () => !(window.sent = true)`, nil), click("input[name=accept]"),
+	do(t, anna, "presses Enter in the form", chromedp.Click(chromedp.CSS(".button")), chromedp.WaitVisible("form.decide"),
+		script(`document.forms[0].onsubmit = () => !(window.sent = true)`), click("input[name=accept]"),
 		chromedp.SendKeys("#note", "DSB-118"+kb.Enter), holds("note.value === 'DSB-118' && !window.sent", ""))
 	look(t, anna, "long-purpose-study", "")
 	for _, name := range []string{"east", "west"} {

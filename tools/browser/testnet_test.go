@@ -13,7 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
@@ -37,20 +36,20 @@ func watch(t *testing.T, browser context.Context, more ...string) livePage {
 	return p
 }
 
-func (p livePage) do(what string, actions ...chromedp.Action) {
+func (p livePage) do(what string, actions ...step) {
 	p.t.Helper()
 	do(p.t, p.browser, what, actions...)
 }
 
 // holds waits until an expression is true. between is evaluated after each look, and may be empty.
-func holds(expression, between string) chromedp.Action {
-	return chromedp.ActionFunc(func(ctx context.Context) error {
+func holds(expression, between string) step {
+	return chromedp.Func(func(ctx context.Context, tab *chromedp.Target) error {
 		for {
-			var done bool
-			if err := chromedp.Evaluate(fmt.Sprintf("Boolean(%s) || ((() => { %s })(), false)", expression, between), &done).Do(ctx); err != nil || done {
+			done, err := chromedp.Evaluate[bool](fmt.Sprintf("Boolean(%s) || ((() => { %s })(), false)", expression, between))(ctx, tab)
+			if err != nil || done {
 				return err
 			}
-			if err := chromedp.Sleep(50 * time.Millisecond).Do(ctx); err != nil {
+			if _, err := chromedp.Sleep(50*time.Millisecond)(ctx, tab); err != nil {
 				return fmt.Errorf("%s does not hold: %w", expression, err)
 			}
 		}
@@ -64,30 +63,30 @@ func textIncludes(text string) string {
 }
 
 // press clicks the button that sends an order, once it is enabled.
-func press(order string) chromedp.Action {
+func press(order string) step {
 	button := fmt.Sprintf("button[data-order=%q]:not([aria-disabled=true])", order)
-	return chromedp.Tasks{holds(has(button), ""), click(button)}
+	return chromedp.Steps(holds(has(button), ""), click(button))
 }
 
-func setPace(pace string) chromedp.Action {
-	return chromedp.Tasks{press("pace/" + pace), holds(has(fmt.Sprintf("[data-order='pace/%s'][aria-pressed=true]", pace)), "")}
+func setPace(pace string) step {
+	return chromedp.Steps(press("pace/"+pace), holds(has(fmt.Sprintf("[data-order='pace/%s'][aria-pressed=true]", pace)), ""))
 }
 
 // stepUntil presses "Next step" until an expression is true. It presses once at each gate that the page shows, so that no
 // step is made unseen.
-func stepUntil(expression string) chromedp.Action {
+func stepUntil(expression string) step {
 	return holds(expression, `const at = document.querySelector(".round").dataset.round + document.querySelector("th.next")?.innerText;
 		const button = document.querySelector(".step[aria-disabled=false]");
 		if (button && window.steppedAt !== at) { window.steppedAt = at; button.click(); }`)
 }
 
 // strike injects a fault by its button, at once or before a phase.
-func strike(hospital, kind, phase string) chromedp.Action {
-	return chromedp.Tasks{
+func strike(hospital, kind, phase string) step {
+	return chromedp.Steps(
 		click(fmt.Sprintf("tr[data-hospital=%q] a", hospital)),
-		chromedp.Evaluate(fmt.Sprintf("document.getElementById('aim').value = %q", phase), nil),
-		press("hospitals/" + hospital + "/strike/" + kind),
-	}
+		script(fmt.Sprintf("document.getElementById('aim').value = %q", phase)),
+		press("hospitals/"+hospital+"/strike/"+kind),
+	)
 }
 
 // shownRound is what the page's table says of a round. The lists name hospitals.
@@ -107,13 +106,13 @@ func (p livePage) readRound(entry string) (r shownRound) {
 			Updates: rows(":has(.main.done:not(.open))"), InSet: rows(".in"), Opened: rows(":has(.open.done)"), HasSum: rows(":has(.combine.done)") };
 	})()`
 	var sentence string
-	p.do("finds the entry", says(entry), chromedp.Evaluate(
+	p.do("finds the entry", says(entry), evaluate(
 		fmt.Sprintf("[...document.querySelectorAll('.events span')].findLast((e) => e.innerText.includes(%q)).innerText", entry), &sentence))
 
-	for p.do("reads the round", chromedp.Evaluate(read, &r)); !strings.Contains(strings.ToLower(sentence)+" ", strings.ToLower(r.Title)+" ") &&
+	for p.do("reads the round", evaluate(read, &r)); !strings.Contains(strings.ToLower(sentence)+" ", strings.ToLower(r.Title)+" ") &&
 		!strings.HasSuffix(strings.ToLower(sentence), strings.ToLower(r.Title)+"."); {
 		earlier := has(fmt.Sprintf(".round[data-round='%d']", r.Number-1))
-		p.do("goes back a round", click("[aria-label='Earlier round']"), holds(earlier, ""), chromedp.Evaluate(read, &r))
+		p.do("goes back a round", click("[aria-label='Earlier round']"), holds(earlier, ""), evaluate(read, &r))
 	}
 	p.do("returns to the live round", click(".round .browse button"), holds(has(".round .browse button:first-child[aria-disabled=true]"), ""))
 	return r
@@ -189,9 +188,8 @@ func TestDropoutsOnTheTestnetsPage(t *testing.T) {
 			if scheme == "paillier" {
 				p.do("names the key", says("Test key: it protects nothing"))
 				p.look("paused")
-				p.do("moves nothing for those who ask", emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{
-					{Name: "prefers-reduced-motion", Value: "reduce"},
-				}), holds(`getComputedStyle(document.querySelector(".posts line")).animationName === "none"`, ""))
+				p.do("moves nothing for those who ask", prefer("prefers-reduced-motion", "reduce"),
+					holds(`getComputedStyle(document.querySelector(".posts line")).animationName === "none"`, ""))
 			}
 
 			p.do("heals both", press("pace/normal"), press("hospitals/west/heal"), press("hospitals/east/heal"),
@@ -212,7 +210,7 @@ func TestTestnetsPageByKeyboard(t *testing.T) {
 	p.look("waiting")
 	p.do("disconnects West", tabTo("Disconnect"), chromedp.KeyEvent(kb.Enter), says("West was disconnected."), says("3 libp2p connections"))
 	p.do("heals it", tabTo("Heal West"), chromedp.KeyEvent(" "), says("6 libp2p connections"))
-	p.do("visits its own page", chromedp.Evaluate("location = document.querySelector('.hospital a').href", nil), signIn(),
+	p.do("visits its own page", script("location = document.querySelector('.hospital a').href"), signIn(),
 		click("nav a[href='/hospitals']"), says("All other hospitals are connected."), says("Last sum"), says("TCP"),
 		click("details.card > summary"), says("peer ID 12D3Koo"))
 	lookAt(t, p.browser, "hospitals", 1366, 768)
@@ -239,8 +237,8 @@ func TestPicture(t *testing.T) {
 			says("3 libp2p connections"), says("its update still counts"), holds("document.getAnimations().length === 0", ""))
 
 		var png []byte
-		p.do("takes the picture", emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: "light"}}),
-			chromedp.EmulateViewport(1366, 768, chromedp.EmulateScale(1.5)), chromedp.CaptureScreenshot(&png))
+		p.do("takes the picture", prefer("prefers-color-scheme", "light"),
+			chromedp.EmulateViewport(1366, 768, chromedp.EmulateScale(1.5)), keep(chromedp.CaptureScreenshot(), &png))
 		if err := os.WriteFile(*picture, png, 0o644); err != nil || len(png) > 500_000 {
 			t.Errorf("a picture of %d bytes: %v", len(png), err)
 		}
@@ -261,15 +259,13 @@ func (p livePage) look(name string) {
 	for _, screen := range [][2]int64{{390, 844}, {1360, 650}, {1366, 768}} {
 		lookAt(p.t, p.browser, "testnet-"+name, screen[0], screen[1])
 	}
-	p.do("fits the screen", chromedp.ActionFunc(func(ctx context.Context) error {
-		var overflowing []string
-		err := chromedp.Evaluate(`[document.documentElement, ...document.querySelectorAll(".card, .round .scroll")]
-			.filter((e) => e.scrollHeight > e.clientHeight + 1).map((e) => e.tagName + "." + e.className)`, &overflowing).Do(ctx)
-		if len(overflowing) > 0 {
-			p.t.Errorf("%s: at 1366 × 768 these need scrolling: %v", name, overflowing)
-		}
-		return err
-	}))
+
+	var overflowing []string
+	p.do("fits the screen", evaluate(`[document.documentElement, ...document.querySelectorAll(".card, .round .scroll")]
+		.filter((e) => e.scrollHeight > e.clientHeight + 1).map((e) => e.tagName + "." + e.className)`, &overflowing))
+	if len(overflowing) > 0 {
+		p.t.Errorf("%s: at 1366 × 768 these need scrolling: %v", name, overflowing)
+	}
 }
 
 // TestAStoppedTestnetResumes presses Ctrl-C while the nodes are held, and again after the study has finished.
@@ -287,7 +283,7 @@ func TestAStoppedTestnetResumes(t *testing.T) {
 	const where = `document.querySelector(".round").dataset.round + document.querySelector("th.next")?.title`
 	var held string
 	p.do("holds the nodes", setPace("step"),
-		stepUntil(has(".round:not([data-round='0']) th.next[title^='Phase mask']")), chromedp.Evaluate(where, &held))
+		stepUntil(has(".round:not([data-round='0']) th.next[title^='Phase mask']")), evaluate(where, &held))
 	resume()
 	p.do("finds the same hold", holds(has("[data-order='pace/step'][aria-pressed=true]"), ""), holds(fmt.Sprintf("%s === %q", where, held), ""),
 		says("runs, with the scheme masked"), holds(has("[aria-label='Earlier round'][aria-disabled=false]"), ""))

@@ -66,7 +66,7 @@ func TestOnlyAFailureThatTheBreakCausesCounts(t *testing.T) {
 
 	root := t.TempDir()
 	for name, content := range map[string]string{
-		"go.mod": "module toy\n\ngo 1.26\n",
+		"go.mod": "module toy\n\ngo 1.27\n",
 		"toy.go": "package toy\n\nconst nonce, other = 1, 2\n",
 		"toy_test.go": `package toy
 import "testing"
