@@ -36,8 +36,8 @@ type Metrics struct {
 func binaryMetrics(scores, labels []float64) (Metrics, error) {
 	m, _, err := jointBinaryMetrics(binarySums(scores, labels))
 	if area := areaUnderCurve(scores, labels); !math.IsNaN(area) { // not NaN
-		m.AUC = pointer(area)
-		m.AUCError = pointer(0)
+		m.AUC = new(area)
+		m.AUCError = new(0.0)
 	}
 	return m, err
 }
@@ -101,17 +101,15 @@ func numberMetrics(sums []float64, label interval, sumError float64) (Metrics, e
 	squared := sums[1] / n
 	absolute := sums[2] / n
 	mean := sums[3] / n
-	m.MSE = pointer(squared * label.span * label.span)
-	m.MAE = pointer(absolute * label.span)
+	m.MSE = new(squared * label.span * label.span)
+	m.MAE = new(absolute * label.span)
 	variance := sums[4]/n - float64(mean*mean)
 	// R² is undefined for a constant label, whose variance is zero apart from rounding.
 	if variance > smallestVariance(sumError, rows) {
-		m.R2 = pointer(1 - squared/variance)
+		m.R2 = new(1 - squared/variance)
 	}
 	return m, nil
 }
-
-func pointer(x float64) *float64 { return &x }
 
 // Descending returns the indices of some values from the largest to the smallest, and those of equal ones in their order.
 func Descending(values []float64) []int {

@@ -185,14 +185,14 @@ func (p *Program) applyNoisy(step Step, s State, sum []float64) (State, error) {
 	if p.plan.Task.Label.Binary() {
 		s.Metrics = &Metrics{Rows: int64(first + second)}
 		if first+second > 0 {
-			s.Metrics.Accuracy = pointer(first / (first + second))
+			s.Metrics.Accuracy = new(first / (first + second))
 		}
 		return s, nil
 	}
 
 	s.Metrics = &Metrics{Rows: int64(first * math.Sqrt2)}
 	if first > 0 {
-		s.Metrics.MSE = pointer(second / first * p.label.span * p.label.span)
+		s.Metrics.MSE = new(second / first * p.label.span * p.label.span)
 	}
 	return s, nil
 }

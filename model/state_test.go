@@ -38,7 +38,7 @@ func drawState(t *rapid.T) State {
 		}
 		for _, field := range s.Metrics.fields() {
 			if rapid.Bool().Draw(t, "defined") {
-				*field = pointer(finite.Draw(t, "value"))
+				*field = new(finite.Draw(t, "value"))
 			}
 		}
 	}
@@ -103,7 +103,7 @@ func TestStateHashSeesEveryField(t *testing.T) {
 			Weights:      []float64{0, 1},
 			TrainRows:    7,
 			Standardiser: &Standardiser{Rows: 7, Mean: []float64{2}, SD: []float64{3}},
-			Metrics:      &Metrics{Rows: 2, Accuracy: pointer(0.5)},
+			Metrics:      &Metrics{Rows: 2, Accuracy: new(0.5)},
 			Fit:          &Fit{Outcome: Searching, Rounds: 2, Point: []float64{1}},
 		}
 	}
@@ -228,7 +228,7 @@ func TestStateLayout(t *testing.T) {
 		Weights:      []float64{1},
 		TrainRows:    5,
 		Standardiser: &Standardiser{Rows: 9, Mean: []float64{-2}, SD: []float64{0.5}},
-		Metrics:      &Metrics{Rows: 3, AUC: pointer(0.75)},
+		Metrics:      &Metrics{Rows: 3, AUC: new(0.75)},
 	}
 	want := hex.EncodeToString([]byte("consilium/state/1")) + "00000002" +
 		"01" + "0000000000000009" + "00000001" + "c000000000000000" + "3fe0000000000000" +
@@ -249,7 +249,7 @@ func FuzzUnmarshalState(f *testing.F) {
 		Weights:      []float64{1, -1},
 		TrainRows:    5,
 		Standardiser: &Standardiser{Rows: 9, Mean: []float64{-2}, SD: []float64{0.5}},
-		Metrics:      &Metrics{Rows: 3, AUC: pointer(0.75)},
+		Metrics:      &Metrics{Rows: 3, AUC: new(0.75)},
 	}))
 	f.Add(encoded(State{Round: 3, Weights: []float64{1}, Fit: &Fit{Outcome: Searching, Point: []float64{2}}}))
 	f.Add(encoded(State{Round: 3, Weights: []float64{1}, Fit: &Fit{Outcome: Separated, Columns: []int{0}}}))

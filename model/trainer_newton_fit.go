@@ -79,8 +79,8 @@ func (p *Program) Coefficients(s State) []Coefficient {
 			continue
 		}
 		z := c.Estimate / c.StdError
-		c.Z = pointer(z)
-		c.P = pointer(p.twoSided(z, s.TrainRows-int64(len(s.Weights))))
+		c.Z = new(z)
+		c.P = new(p.twoSided(z, s.TrainRows-int64(len(s.Weights))))
 	}
 	return table
 }

@@ -168,7 +168,7 @@ func (c *tunnelConn) LocalMultiaddr() multiaddr.Multiaddr  { return c.local }
 func (c *tunnelConn) RemoteMultiaddr() multiaddr.Multiaddr { return c.remote }
 
 func (c *tunnelConn) Stat() network.ConnStats {
-	return network.ConnStats{Stats: network.Stats{Extra: map[any]any{tunnelled{}: true}}}
+	return network.ConnStats{Extra: map[any]any{tunnelled{}: true}}
 }
 
 // proxiedDialError reports why an address was reached neither through the proxy nor directly.

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math/big"
+	"slices"
 )
 
 // Partials are one holder's partial decryptions c^(2·n!·f(i)) of a list of ciphertexts.
@@ -162,10 +163,8 @@ func (k *ThresholdKey) sortBySign(partials []*Partials) (positive, negative powe
 			return positive, negative, fmt.Errorf("holder %d decrypted %d ciphertexts, but holder %d decrypted %d",
 				p.holder, p.Len(), partials[0].holder, partials[0].Len())
 		}
-		for _, other := range holders[:i] {
-			if other == p.holder {
-				return positive, negative, fmt.Errorf("holder %d appears twice", p.holder)
-			}
+		if slices.Contains(holders[:i], p.holder) {
+			return positive, negative, fmt.Errorf("holder %d appears twice", p.holder)
 		}
 		holders[i] = p.holder
 	}

@@ -136,8 +136,7 @@ func TestUnpackRefusesWrongSums(t *testing.T) {
 	}
 	for _, test := range cases {
 		_, err := p.Unpack(test.sums, test.contributions)
-		var wrong *LaneError
-		if !errors.As(err, &wrong) {
+		if _, ok := errors.AsType[*LaneError](err); !ok {
 			t.Errorf("%s: %v", test.name, err)
 		}
 	}

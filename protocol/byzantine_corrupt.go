@@ -46,8 +46,8 @@ func (c corrupter) try(v, changed reflect.Value) {
 func (c corrupter) mutate(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
-		for i := range v.NumField() {
-			c.mutate(v.Field(i))
+		for _, field := range v.Fields() {
+			c.mutate(field)
 		}
 	case reflect.Slice:
 		c.mutateList(v)

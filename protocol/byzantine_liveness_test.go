@@ -40,7 +40,7 @@ func TestInvalidBoxKeyBlocksNobody(t *testing.T) {
 		refused(t, w.step(p, Received{garbage}), 3, true, "the public key for boxes is invalid")
 	}
 	w.rounds[3] = nil
-	for tick := 0; tick < 200; tick++ {
+	for range 200 {
 		for len(w.sent) > 0 {
 			w.carryOne()
 		}

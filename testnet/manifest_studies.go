@@ -57,7 +57,7 @@ func ReadLives(file string) (*Lives, error) {
 	if err != nil {
 		return nil, &input.Error{Cause: err}
 	}
-	l := &Lives{manifestReader: manifestReader{file: f}}
+	l := &Lives{file: f}
 	if err := f.Decode(&l.Manifest); err != nil || len(l.Studies) == 0 {
 		return nil, nil // Run says what is wrong
 	}

@@ -32,13 +32,13 @@ func TestADemoOfAProgramHasAllCurves(t *testing.T) {
 }
 
 func TestADemoKeepsEachHospitalsOwnTensors(t *testing.T) {
-	x := &programTraining{programOptions: programOptions{Cohort: cohort.NoTables(3), OwnDir: t.TempDir()}, dir: t.TempDir()}
+	x := &programTraining{Cohort: cohort.NoTables(3), OwnDir: t.TempDir(), dir: t.TempDir()}
 	require.NoError(t, os.Mkdir(x.privateDir(2), 0o700))
 	for file, text := range map[string]string{trainer.OwnFileOf(1): "best", trainer.OwnFile: "last"} {
 		require.NoError(t, os.WriteFile(filepath.Join(x.privateDir(2), file), []byte(text), 0o600))
 	}
 
-	course := &trainer.Course{Curve: curve.Curve{Points: []curve.Point{{Round: 5}}}, Chosen: 1}
+	course := &trainer.Course{Points: []curve.Point{{Round: 5}}, Chosen: 1}
 	require.NoError(t, x.saveOwn(course))
 	for file, want := range map[string]string{"own.safetensors": "best", "last-own.safetensors": "last"} {
 		if got, err := os.ReadFile(filepath.Join(x.OwnDir, x.Names[1], file)); string(got) != want {

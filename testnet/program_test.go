@@ -3,6 +3,7 @@ package testnet
 import (
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -27,9 +28,7 @@ func quietOptions() Options {
 
 func programAt(how string, more map[string]any) TrainOptions {
 	settings := map[string]any{"at": "hospital-4", "how": how}
-	for name, value := range more {
-		settings[name] = value
-	}
+	maps.Copy(settings, more)
 	return TrainOptions{
 		Cohort:  cohort.NoTables(4),
 		Command: trainertest.Command(),
@@ -78,7 +77,7 @@ func keptLogs(t *testing.T) []string {
 
 // If a study fails, people read the output of the hospital that failed.
 func TestErrorNamesTheFailedHospitals(t *testing.T) {
-	x := &programTraining{programOptions: programOptions{Cohort: programAt("", nil).Cohort}, dir: t.TempDir(), plain: reference.FedAvg{Failed: []protocol.Party{4}}}
+	x := &programTraining{Cohort: programAt("", nil).Cohort, dir: t.TempDir(), plain: reference.FedAvg{Failed: []protocol.Party{4}}}
 	for p := range x.Names {
 		require.NoError(t, os.WriteFile(x.log(protocol.Party(p+1)), []byte(x.Names[p]+" wrote"), 0o600))
 	}

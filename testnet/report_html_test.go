@@ -190,7 +190,7 @@ func TestVerdicts(t *testing.T) {
 // The page of studies says which hospitals were struck in which part of a study.
 func TestPageOfSeveralStudies(t *testing.T) {
 	series := htmlreport.Series{
-		Header: htmlreport.Header{Name: "lives", Hospitals: []string{"north", "south"}},
+		Name: "lives", Hospitals: []string{"north", "south"},
 		Studies: []htmlreport.Study{{Name: "pilot", State: string(proposal.Finished), OK: true, Faults: []protocoltest.Fault{
 			{Kind: "kill", Party: 1, Moment: "waits", Lasts: 1000}, {Kind: "pause", Party: 2, Moment: "ended"},
 		}}},

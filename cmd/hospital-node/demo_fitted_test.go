@@ -90,7 +90,7 @@ func TestOnlyTheAuthorReadsOfAFileThatWasLeftBehind(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	w.write("train.py", looksForFiles)
-	for _, name := range strings.Fields(`settings/usual.txt runs/1.bin earlier.pt data/more.csv packed.txt cache.txt scratch.txt unasked.txt
+	for name := range strings.FieldsSeq(`settings/usual.txt runs/1.bin earlier.pt data/more.csv packed.txt cache.txt scratch.txt unasked.txt
 		a/rows b/rows c/rows`) {
 		w.write(name, "text")
 	}

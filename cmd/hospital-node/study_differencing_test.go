@@ -95,8 +95,7 @@ func (in *theirTables) study(roster, text string, who ...string) map[string]endi
 			var said bytes.Buffer
 			cmd.Stderr = &said
 			e := ending{}
-			var exit *exec.ExitError
-			if errors.As(cmd.Run(), &exit) {
+			if exit, ok := errors.AsType[*exec.ExitError](cmd.Run()); ok {
 				e.code = exit.ExitCode()
 			}
 			e.said = said.String()

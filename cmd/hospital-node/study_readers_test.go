@@ -255,7 +255,7 @@ func (f *ageingFederation) ask(command, word string) (facts, using string) {
 	if list, isList := fields["studies"].([]any); isList {
 		fields = list[0].(map[string]any)
 	}
-	for _, name := range strings.Fields(reader.fields) {
+	for name := range strings.FieldsSeq(reader.fields) {
 		facts += fmt.Sprintln(name, fields[name])
 	}
 	if command == "study show" && fields["results"] != "" {

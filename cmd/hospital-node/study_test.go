@@ -59,7 +59,7 @@ func TestShowWritesFiles(t *testing.T) {
 				_ = json.NewEncoder(w).Encode(map[string][]byte{"program.toml": []byte("run")})
 				return
 			}
-			_ = json.NewEncoder(w).Encode(service.Shown{Listed: service.Listed{Name: "pilot", Hash: "0123"}})
+			_ = json.NewEncoder(w).Encode(service.Shown{Name: "pilot", Hash: "0123"})
 		}),
 	}
 	go func() { _ = server.Serve(l) }()

@@ -1,6 +1,7 @@
 package analysis
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -19,9 +20,7 @@ func TestOutcomeByACondition(t *testing.T) {
 		rows.Columns["smoker"][3] = math.NaN()
 		own := *rows
 		own.Columns = map[string][]float64{}
-		for name, values := range rows.Columns {
-			own.Columns[name] = values
-		}
+		maps.Copy(own.Columns, rows.Columns)
 		own.Columns["died"] = slices.Clone(rows.Columns["smoker"])
 		for row, level := range own.Columns["died"] {
 			if !math.IsNaN(level) {

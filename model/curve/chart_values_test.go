@@ -9,7 +9,7 @@ import (
 
 func TestAnyMetricCanBeCharted(t *testing.T) {
 	for name, values := range require.HardToDraw {
-		r := Report{Curve: Curve{Metrics: []string{"loss"}}}
+		r := Report{Metrics: []string{"loss"}}
 		for round, value := range append(values[:], values[:]...) {
 			r.Points = append(r.Points, Point{Round: round, Metrics: map[string]float64{"loss": value}})
 		}

@@ -11,7 +11,7 @@ import (
 
 // scoredBy evaluates a score with many ties on so many examples, of which a fifth has the event.
 func scoredBy(examples int, score func(i, label int) int) Scored {
-	s := Scored{Point: Point{Round: 3, Tested: examples, Metrics: map[string]float64{"loss": 0.25}}}
+	s := Scored{Round: 3, Tested: examples, Metrics: map[string]float64{"loss": 0.25}}
 	for i := 1; i <= examples; i++ {
 		label := 0
 		if i*7%10 < 2 {

@@ -63,7 +63,7 @@ func TestMissingHospitalsAreNamedBesideTheFirstFigure(t *testing.T) {
 
 func TestATerminalDoesNotRepeatAnAbsence(t *testing.T) {
 	r := Report{
-		Curve:     Curve{Metrics: []string{"loss"}, Points: losses(9, 8, 7, 6, 5, 4, 3, 2, 1), Rounds: 8},
+		Metrics: []string{"loss"}, Points: losses(9, 8, 7, 6, 5, 4, 3, 2, 1), Rounds: 8,
 		Chosen:    8,
 		End:       Finished,
 		Hospitals: []string{"ash", "birch", "cedar", "oak"},

@@ -45,7 +45,7 @@ func TestParseRule(t *testing.T) {
 
 func stoppedReport() Report {
 	r := Report{
-		Curve:     Curve{Metrics: []string{"loss", "tested"}, Points: losses(0.9, 0.5, 0.25, 0.5, 0.75, -1), Rounds: 30},
+		Metrics: []string{"loss", "tested"}, Points: losses(0.9, 0.5, 0.25, 0.5, 0.75, -1), Rounds: 30,
 		Chosen:    2,
 		End:       Stopped,
 		Hospitals: []string{"north", "south", "east", "west"},
@@ -112,7 +112,7 @@ func TestChartsOfHardCurves(t *testing.T) {
 	long := make([]float64, 100_000)
 	long[54_321] = 7
 	for _, values := range [][]float64{{0, 0}, {1e-12, 2e-12}, {1e11, 1e11}, {0.5, 0.5000000001}, {3, -1, 1e9}, long} {
-		r := Report{Curve: Curve{Metrics: []string{"loss"}, Points: losses(values...)}, Hospitals: []string{"north"}}
+		r := Report{Metrics: []string{"loss"}, Points: losses(values...), Hospitals: []string{"north"}}
 		html, err := HTML([]Report{r})
 		require.NoError(t, err)
 

@@ -7,7 +7,7 @@ import (
 
 func TestNamesStayText(t *testing.T) {
 	names := []string{"=1+1", "dice\x1b[8m", "a\u202eb"}
-	r := Report{Curve: Curve{Metrics: names, Points: []Point{{Metrics: map[string]float64{names[0]: 1, names[1]: 2, names[2]: 3}}}}}
+	r := Report{Metrics: names, Points: []Point{{Metrics: map[string]float64{names[0]: 1, names[1]: 2, names[2]: 3}}}}
 
 	text := r.Text()
 	table := string(r.csv([]Own{{Points: r.Points}}))

@@ -19,7 +19,7 @@ func TestProgress(t *testing.T) {
 		"evaluated twice":  {[]float64{0.69, -1, -1, -1, 0.3}, false, false},
 		"without a metric": {[]float64{-1, -1}, false, false},
 	} {
-		r := Report{Curve: Curve{Metrics: []string{"loss"}, Points: losses(c.losses...)}, Chosen: len(c.losses) - 1}
+		r := Report{Metrics: []string{"loss"}, Points: losses(c.losses...), Chosen: len(c.losses) - 1}
 		if got := r.Progress(); got.IsImproving != c.improving || got.IsWorse != c.worse {
 			t.Errorf("%s: %+v, want improving %v and worse %v", name, got, c.improving, c.worse)
 		}
@@ -28,7 +28,7 @@ func TestProgress(t *testing.T) {
 
 func TestAModelThatALostHospitalCutShortIsCalledUndertrained(t *testing.T) {
 	for last, isUndertrained := range map[float64]bool{0.5: true, 0.599: false} {
-		r := Report{Question: 2, End: Finished, Chosen: 4, Choice: Choice{ByFullest: true, Other: &Other{Round: 7}}}
+		r := Report{Question: 2, End: Finished, Chosen: 4, ByFullest: true, Other: &Other{Round: 7}}
 		r.Curve = Curve{Metrics: []string{"loss"}, Points: losses(0.9, 0.8, 0.7, 0.6, last, 0.3, 0.2, 0.1)}
 		for i := 5; i < len(r.Points); i++ {
 			r.Points[i].Tested = 150
@@ -42,7 +42,7 @@ func TestAModelThatALostHospitalCutShortIsCalledUndertrained(t *testing.T) {
 }
 
 func TestAHospitalThatIsLostAfterTwoEvaluationsCutsTheModelShort(t *testing.T) {
-	r := Report{End: Finished, Chosen: 1, Choice: Choice{ByFullest: true, Other: &Other{Round: 4}}}
+	r := Report{End: Finished, Chosen: 1, ByFullest: true, Other: &Other{Round: 4}}
 	r.Curve = Curve{Metrics: []string{"loss"}, Points: losses(0.7, 0.65, 0.6, 0.5, 0.5)}
 	for i := 2; i < len(r.Points); i++ {
 		r.Points[i].Tested = 150

@@ -196,7 +196,7 @@ func TestOnlyAChosenModelIsMarkedAsTheBest(t *testing.T) {
 func TestAReportSaysThatNoModelCouldBeChosen(t *testing.T) {
 	for metric, want := range map[string]bool{"auc": true, "loss": false, "": false} {
 		points := []Point{{Round: 2, Metrics: map[string]float64{"loss": 0.5}}}
-		r := Report{Curve: Curve{Metrics: []string{"loss", "auc"}, Points: points, Rounds: 2, Rule: Rule{Metric: metric}}, Chosen: 2, End: Finished}
+		r := Report{Metrics: []string{"loss", "auc"}, Points: points, Rounds: 2, Rule: Rule{Metric: metric}, Chosen: 2, End: Finished}
 		if text := r.Text(); strings.Contains(text, "to choose by") != want {
 			t.Errorf("with best = %q, want the sentence %v:\n%s", metric, want, text)
 		}

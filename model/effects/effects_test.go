@@ -19,7 +19,7 @@ func drawAnswer(scale fitted.Scale, numbers int, hidden ...int) analysis.Answer 
 	d := &table.Dictionary{Variables: []table.Variable{{Name: "stage", Label: "<Stage>", Levels: []string{"I", "II", "III", "IV"}}}}
 	n := &fitted.Network{Hidden: hidden, Activation: "tanh", Missing: table.ImputeTypical, Tolerant: true, Joined: map[string][]string{"stage": {"IV"}}}
 	addColumn := func(f fitted.Factor, mean, sd float64) {
-		n.Columns = append(n.Columns, fitted.Standardised{Column: fitted.Column{Factors: []fitted.Factor{f}}, Mean: mean, SD: sd})
+		n.Columns = append(n.Columns, fitted.Standardised{Factors: []fitted.Factor{f}, Mean: mean, SD: sd})
 	}
 	addColumn(fitted.Factor{Variable: "stage", Level: "II"}, 1, 0.5)
 	addColumn(fitted.Factor{Variable: "stage", Level: "III"}, 0, 0.4)

@@ -272,7 +272,7 @@ func TestIndicatorsOfGapsAndTheCutoffInAnotherRuntime(t *testing.T) {
 	for _, f := range []fitted.Factor{
 		{Variable: "dose"}, {Variable: "dose", Function: table.ImputeIndicator}, {Variable: "ward", Level: "west"}, {Variable: "ward", Function: table.ImputeIndicator},
 	} {
-		network.Columns = append(network.Columns, fitted.Standardised{Column: fitted.Column{Factors: []fitted.Factor{f}}, Mean: 0.25, SD: 0.5})
+		network.Columns = append(network.Columns, fitted.Standardised{Factors: []fitted.Factor{f}, Mean: 0.25, SD: 0.5})
 	}
 	m := &fitted.Model{Scale: fitted.Value, Network: network, Dictionary: d}
 

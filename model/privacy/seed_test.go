@@ -8,7 +8,7 @@ import (
 )
 
 func TestSamplesAndNoiseChangeWithEveryByteOfTheSeed(t *testing.T) {
-	m := &SGD{Settings: Settings{Sampling: 0.5}}
+	m := &SGD{Sampling: 0.5}
 	secrecy.DependsOnSeed(t, "a sample", func(seed [32]byte) []byte {
 		members := make([]byte, 32)
 		for _, patient := range m.Sample(seed, 8*len(members)) {

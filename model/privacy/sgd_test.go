@@ -105,7 +105,7 @@ func TestCalibrateRefuses(t *testing.T) {
 
 func TestPatientsAreSampledIndependently(t *testing.T) {
 	const patients, draws, q = 50, 20_000, 0.2
-	m := &SGD{Settings: Settings{Sampling: q}}
+	m := &SGD{Sampling: q}
 
 	var together [patients][patients]float64
 	var again, squares float64

@@ -54,7 +54,7 @@ func inWords(row string, d *table.Dictionary) string {
 		return words.Capital(level(term))
 	}
 	var conditions []string
-	for _, text := range strings.Split(where, " and ") {
+	for text := range strings.SplitSeq(where, " and ") {
 		conditions = append(conditions, level(text))
 	}
 	return termName(term, d) + ", where " + words.And(conditions)

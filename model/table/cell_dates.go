@@ -94,7 +94,7 @@ func monthNamed(text string) int {
 	month := 0
 	longest := 0
 	for i, names := range months {
-		for _, name := range strings.Fields(names) {
+		for name := range strings.FieldsSeq(names) {
 			if strings.HasPrefix(text, name) && len(name) > longest {
 				month = i + 1
 				longest = len(name)

@@ -34,7 +34,7 @@ func (s *sheet) recordNumberCandidates() (all []*recordNumber) {
 		isLikely := patientName.MatchString(plain) || barePatientName.MatchString(plain)
 		isPossible := ambiguousName.MatchString(plain) || recordNumberName.MatchString(words) && !groupName.MatchString(words)
 		if (isLikely || isPossible) && len(all) < 2*maxCandidates {
-			all = append(all, &recordNumber{patientIndex: patientIndex{at: at, column: header}, isLikely: isLikely})
+			all = append(all, &recordNumber{at: at, column: header, isLikely: isLikely})
 		}
 	}
 	return all

@@ -20,7 +20,7 @@ func TestADateThatFallsWithinPatientsIsNamed(t *testing.T) {
 	} {
 		rows := "patient_id,seen,age\n"
 		for patient := range 20 {
-			for _, visit := range strings.Fields(c.visits) {
+			for visit := range strings.FieldsSeq(c.visits) {
 				rows += fmt.Sprintf("P%d,%s,50\n", patient, visit)
 			}
 		}

@@ -38,7 +38,7 @@ func (w numbers) Next(state []byte) (Step, bool, error) {
 	if limit == 0 {
 		limit = 1 << 50
 	}
-	return Step{Name: "sum", Length: w.length, Limit: limit, Terms: Terms{Wraps: w.wraps}}, round < uint64(w.rounds), nil
+	return Step{Name: "sum", Length: w.length, Limit: limit, Wraps: w.wraps}, round < uint64(w.rounds), nil
 }
 
 func (w numbers) Update(a Attempt) (protocol.Vector, error) {

@@ -32,7 +32,7 @@ const surplusUnit = 1 << 30
 func (w chargedSteps) Start() ([]byte, error) { return []byte{0, 0}, nil }
 
 func (w chargedSteps) Next(state []byte) (Step, bool, error) {
-	step := Step{Name: "sum", Length: w.parties, Limit: 1 << 40, Noisy: true, Terms: Terms{Charged: int(state[0]) + 1, LastSet: int(state[1])}}
+	step := Step{Name: "sum", Length: w.parties, Limit: 1 << 40, Noisy: true, Charged: int(state[0]) + 1, LastSet: int(state[1])}
 	if w.claims > 0 {
 		step.LastSet = w.claims
 	}

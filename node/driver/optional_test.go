@@ -39,9 +39,9 @@ func (w scripted) Apply(state []byte, sum protocol.Vector, _ []protocol.Party) (
 }
 
 func TestAnOptionalSumHasItsContributorsOrIsGivenUp(t *testing.T) {
-	three := Step{Terms: Terms{Contributors: protocol.NewSet(1, 2, 4)}}
-	all := Step{Terms: Terms{Contributors: protocol.AllOf(4)}}
-	exact := Step{Terms: Terms{Contributors: protocol.AllOf(4), Exact: true}, Smallest: 4}
+	three := Step{Contributors: protocol.NewSet(1, 2, 4)}
+	all := Step{Contributors: protocol.AllOf(4)}
+	exact := Step{Contributors: protocol.AllOf(4), Exact: true, Smallest: 4}
 
 	for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked} {
 		virtually(t, 4, plan{Scheme: scheme}, func(t *testing.T, f *federation) {
@@ -68,7 +68,7 @@ func TestAnOptionalSumHasItsContributorsOrIsGivenUp(t *testing.T) {
 
 func TestToAbstainIsNotToBeAbsent(t *testing.T) {
 	p := position{}.after(nil, protocol.NewSet(4), 1)
-	step := Step{Terms: Terms{Contributors: protocol.NewSet(1, 2, 5)}}
+	step := Step{Contributors: protocol.NewSet(1, 2, 5)}
 
 	if got := step.missingFrom(protocol.Outcome{Included: []protocol.Party{1, 2}}, p); got != protocol.NewSet(4, 5) {
 		t.Errorf("missing: %v", got)

@@ -16,7 +16,7 @@ func startByHand(t *testing.T, home, text string, isBegun bool) (aside string) {
 	s, err := study.Parse([]byte(text), func(string) ([]byte, error) { return []byte("[variable]\nage = {range = [0, 120]}\n"), nil })
 	require.NoError(t, err)
 
-	j := &Job{Place: Place{Home: home}, Study: s, kind: kindOf(s)}
+	j := &Job{Home: home, Study: s, kind: kindOf(s)}
 	aside, err = j.ClaimResults(isBegun)
 	require.NoError(t, err)
 	require.NoError(t, os.MkdirAll(j.Folder(), 0o700))

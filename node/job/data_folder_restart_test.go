@@ -25,7 +25,7 @@ func folderRun(t *testing.T) *run {
 		return []byte(testProgram + "shape = [2]\n[reads]\npath = 'data'\n"), nil
 	})
 	require.NoError(t, err)
-	return &run{Job: &Job{Place: Place{Home: f.Homes[0], Roster: f.Roster, Self: 1}, Study: s}}
+	return &run{Job: &Job{Home: f.Homes[0], Roster: f.Roster, Self: 1, Study: s}}
 }
 
 func TestARestartRemovesThePatientsThatACrashHasLeft(t *testing.T) {

@@ -20,7 +20,7 @@ func TestOnlyAProposedStudyWaitsForANewApproval(t *testing.T) {
 	})
 	require.NoError(t, err)
 
-	r := &run{Job: &Job{Place: Place{Home: f.Homes[0], Roster: f.Roster, Self: 1}, Study: s}}
+	r := &run{Job: &Job{Home: f.Homes[0], Roster: f.Roster, Self: 1, Study: s}}
 	work, err := r.startProgram(t.Context())
 	require.NoError(t, err)
 	defer work.(rounds.External).Close()

@@ -18,7 +18,7 @@ func TestWhoeverHoldsAllDataNeedsNoApprovalOfAnArchive(t *testing.T) {
 	require.NoError(t, err)
 
 	for _, isTogether := range []bool{false, true} {
-		r := &run{Job: &Job{Place: Place{Home: home, Together: isTogether}, Study: s}}
+		r := &run{Job: &Job{Home: home, Together: isTogether, Study: s}}
 		if _, err := r.admit(settings.Program); (err == nil) != isTogether {
 			t.Errorf("with Together = %t the launch gets %v", isTogether, err)
 		}

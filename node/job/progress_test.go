@@ -41,10 +41,10 @@ func TestTimeLeftAfterAResume(t *testing.T) {
 	}
 
 	synctest.Test(t, func(t *testing.T) {
-		p.Step(Progress{Progress: rounds.Progress{Round: 90}, Last: 100})
+		p.Step(Progress{Round: 90, Last: 100})
 		for round := uint64(90); round < 92; round++ {
 			time.Sleep(5 * time.Second)
-			p.Step(Progress{Progress: rounds.Progress{Round: round, Finished: &rounds.RoundReport{Round: round}}, Last: 100})
+			p.Step(Progress{Round: round, Finished: &rounds.RoundReport{Round: round}, Last: 100})
 		}
 	})
 	if !strings.HasSuffix(line, ", 45 s left") {

@@ -72,7 +72,7 @@ func (r *run) awaitBinding(ctx context.Context, round uint64, bound <-chan struc
 	default:
 	}
 
-	r.reportProgress(Progress{Progress: rounds.Progress{Round: round, Status: protocol.Status{Waiting: r.hospital.Others()}}})
+	r.reportProgress(Progress{Round: round, Status: protocol.Status{Waiting: r.hospital.Others()}})
 	select {
 	case <-bound:
 		return nil

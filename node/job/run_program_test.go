@@ -23,7 +23,7 @@ func TestAProgramCountsOnlyOnTheNoiseOfHonestMembers(t *testing.T) {
 	s, err := study.Parse([]byte(privateStudy), func(string) ([]byte, error) { return []byte(privateProgram), nil })
 	require.NoError(t, err)
 
-	r := &run{Job: &Job{Place: Place{Home: f.Homes[0], Roster: f.Roster, Self: 1}, Study: s}}
+	r := &run{Job: &Job{Home: f.Homes[0], Roster: f.Roster, Self: 1, Study: s}}
 	work, err := r.startProgram(t.Context())
 	require.NoError(t, err)
 	program := work.(rounds.External)

@@ -19,7 +19,7 @@ func TestAStatementIsCheckedAgainAtEachStart(t *testing.T) {
 		func(string) ([]byte, error) { return []byte(pack), nil })
 	require.NoError(t, err)
 	j := &Job{
-		Place:    Place{Home: t.TempDir(), Roster: &roster.Roster{Members: []roster.Member{{Name: "ash"}}}, Self: 1},
+		Home: t.TempDir(), Roster: &roster.Roster{Members: []roster.Member{{Name: "ash"}}}, Self: 1,
 		Study:    s,
 		Policy:   &policy.Policy{},
 		Patients: &table.Table{Subjects: []uint64{1, 2, 2}},

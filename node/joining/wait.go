@@ -221,7 +221,7 @@ func Join(ctx context.Context, home string, o Options) error {
 	// A closed connection is no definite refusal, since a node that restarts closes it too. But the inviter forgets a void
 	// invitation when it expires, and one that has expired unused is of no use in any case.
 	if errors.Is(err, node.ErrNotInvited) && time.Now().After(i.Until) {
-		return &invitation.RefusedError{Refused: invitation.Refused{Why: invitation.Expired, Since: i.Until}, By: i.By, Name: i.Name}
+		return &invitation.RefusedError{Why: invitation.Expired, Since: i.Until, By: i.By, Name: i.Name}
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 func TestPausedStudyPromisesNothing(t *testing.T) {
 	p := &Server{}
 	l := service.Listed{Name: "net", Hash: "1", State: proposal.Running, Trains: true, Round: 12, Rounds: 504, TrainingRound: 10}
-	trainings := []curve.Report{{Curve: curve.Curve{Rounds: 500}}}
+	trainings := []curve.Report{{Rounds: 500}}
 	p.progress(l, trainings)
 	l.TrainingRound = 127
 	if v := p.progress(l, trainings); v.Text != "Round 127 of 500." || v.Left == "" {

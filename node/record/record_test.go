@@ -14,8 +14,6 @@ import (
 	"consilium/internal/test/require"
 )
 
-func some[T any](v T) *T { return &v }
-
 // fill makes a record with that many lines.
 func fill(t require.T, home string, lines int) {
 	t.Helper()
@@ -26,7 +24,7 @@ func fill(t require.T, home string, lines int) {
 			Time:     time.Date(2026, 5, 3, 12, 0, i, 0, time.UTC),
 			Kind:     Round,
 			Study:    "los-pilot",
-			Round:    some(uint64(i)),
+			Round:    new(uint64(i)),
 			Included: []string{"aachen", "bern"},
 			What:     "means & spreads",
 			Values:   9,

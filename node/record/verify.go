@@ -23,7 +23,7 @@ func Verify(home string, others ...string) (Verdict, error) {
 	if err != nil {
 		return Verdict{}, err
 	}
-	c := checker{Verdict: Verdict{Confirmed: map[string]int{}}, heads: heads}
+	c := checker{Confirmed: map[string]int{}, heads: heads}
 	rest, err := readFile(home, func(line []byte) error {
 		c.next(line)
 		return nil

@@ -28,13 +28,13 @@ func pilot() []Event {
 		{Time: at(9, 0), Kind: Answered, Study: "los-pilot", Hash: "5d", Hospital: "dresden", Person: "Anna Weber", Answer: "yes"},
 		{Time: at(14, 2), Kind: Began, Study: "los-pilot", Hash: "5d", Table: "7a", Rows: 1600, RowsUsed: 1338, Columns: 9,
 			Counts: &Counts{Patients: 1600, Used: 1338}},
-		{Time: at(14, 2), Kind: Round, Study: "los-pilot", Hash: "5d", Round: some(uint64(0)), Included: four,
+		{Time: at(14, 2), Kind: Round, Study: "los-pilot", Hash: "5d", Round: new(uint64(0)), Included: four,
 			What: "row count, means and spreads", Values: 19, Sent: map[string]int64{"aachen": 700, "bern": 712}},
 		{Time: at(14, 2), Kind: Refused, Hospital: "chur", Count: 1},
-		{Time: at(14, 3), Kind: Round, Study: "los-pilot", Hash: "5d", Round: some(uint64(1)), Included: four,
+		{Time: at(14, 3), Kind: Round, Study: "los-pilot", Hash: "5d", Round: new(uint64(1)), Included: four,
 			What: "steps of the model", Values: 55},
 		// This round is repeated after a restart.
-		{Time: at(14, 3), Kind: Round, Study: "los-pilot", Hash: "5d", Round: some(uint64(1)), Included: four,
+		{Time: at(14, 3), Kind: Round, Study: "los-pilot", Hash: "5d", Round: new(uint64(1)), Included: four,
 			What: "steps of the model", Values: 55},
 		{Time: at(14, 3), Kind: Ended, Study: "los-pilot", Hash: "5d", Result: "9c"},
 		{Time: at(15, 0), Kind: Answered, Study: "another", Hash: "00", Hospital: "dresden", Answer: "no",
@@ -270,7 +270,7 @@ func TestExportIsVerifiedByItself(t *testing.T) {
 }
 
 func TestAbandonedRoundsCostsAndSharedRecords(t *testing.T) {
-	abandoned := Event{Kind: Round, Study: "los-pilot", Hash: "5d", Round: some(uint64(2)), Reason: "fewer than 3 hospitals have an update"}
+	abandoned := Event{Kind: Round, Study: "los-pilot", Hash: "5d", Round: new(uint64(2)), Reason: "fewer than 3 hospitals have an update"}
 	got := abandoned.Sentence()
 	if want := "los-pilot, step 3 was abandoned without a total: fewer than 3 hospitals have an update."; got != want {
 		t.Errorf("got %q, want %q", got, want)

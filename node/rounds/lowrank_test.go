@@ -75,7 +75,7 @@ func TestOnlyLowRankStepsWithAMemoryAreSummedOnce(t *testing.T) {
 		b := &trainer.Bundle{Method: "fit", Matrices: []string{"w"}}
 		b.Tensors = []trainer.Tensor{{Name: "w", DType: "F32", Shape: []int{50, 50}}}
 		b.Values = strings.Repeat("A", 13334) + "==" // 2,500 zeros
-		plan, err := trainer.NewPlan(trainer.Plan{Bundle: b, Parties: 4, Settings: trainer.Settings{Rank: rank}})
+		plan, err := trainer.NewPlan(trainer.Plan{Bundle: b, Parties: 4, Rank: rank})
 		require.NoError(t, err)
 
 		work := External{trainer.New(t.Context(), plan, trainer.Config{})}

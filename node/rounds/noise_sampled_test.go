@@ -47,7 +47,7 @@ func TestEverySampledRoundHasItsOwnSampleAndNoise(t *testing.T) {
 		h, err := f.Open(i, f.Options(i))
 		require.NoError(t, err)
 		defer h.Close()
-		nodes = append(nodes, &part{hospital: h, Config: Config{Study: f.study, Work: work}})
+		nodes = append(nodes, &part{hospital: h, Study: f.study, Work: work})
 	}
 	otherStudy := &part{hospital: nodes[0].hospital, Config: Config{Study: other, Work: work}}
 	otherTable := &part{hospital: nodes[0].hospital, Config: Config{Study: f.study, Work: work,

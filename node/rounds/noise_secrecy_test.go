@@ -42,7 +42,7 @@ func TestEveryNoisyStepGetsItsNoise(t *testing.T) {
 		{"a sample", &zeroGradients{}, "a", 0},
 		{"a sample for a larger set", &zeroGradients{}, "a", 1},
 	} {
-		work := drivenWork{&part{hospital: h, Config: Config{Study: f.study, Work: c.work}}}
+		work := drivenWork{&part{hospital: h, Study: f.study, Work: c.work}}
 		noise, err := work.Update(driver.Attempt{Step: driver.Step{Noisy: true}, State: []byte(c.state), Surplus: c.surplus})
 		require.NoError(t, err)
 
@@ -80,7 +80,7 @@ func TestTheSumOfAPrivateQuestionGetsItsNoise(t *testing.T) {
 	require.NoError(t, err)
 
 	work := NoisyQuestions{Ask: noisy, Rows: f.work[0].(Questions).Rows}
-	p := &part{hospital: h, Config: Config{Study: f.study, Work: work, Sums: sums}}
+	p := &part{hospital: h, Study: f.study, Work: work, Sums: sums}
 	require.NoError(t, os.MkdirAll(p.dir(), 0o700))
 	state, err := work.Start()
 	require.NoError(t, err)
@@ -137,7 +137,7 @@ func TestNoiseIsSizedForTheSetThatItsRoundDemands(t *testing.T) {
 	for surplus := range 3 {
 		w := &sizedGradients{}
 		attempt := driver.Attempt{Step: Step{Noisy: true}.forDriver(), Surplus: surplus}
-		_, err := drivenWork{&part{hospital: h, Config: Config{Study: f.study, Work: w}}}.Update(attempt)
+		_, err := drivenWork{&part{hospital: h, Study: f.study, Work: w}}.Update(attempt)
 		if err != nil || w.surplus != surplus {
 			t.Errorf("the noise counts on %d further hospitals, want %d: %v", w.surplus, surplus, err)
 		}

@@ -8,7 +8,7 @@ import (
 // RoundConfig returns the configuration under which nodes attempt this step after tries rounds without a sum. It lets a simulator run
 // exactly their rounds. The caller adds the federation, the round's number and state, and what belongs to one hospital.
 func (s Step) RoundConfig(of *study.Study, t protocol.Thresholds, tries int) protocol.Config {
-	p := &part{Config: Config{Study: of}}
+	p := &part{Study: of}
 	return p.description(t).Round(t, s.forDriver(), uint32(tries))
 }
 

@@ -34,7 +34,7 @@ func TestASumAmidALongTrainingBarsOtherSets(t *testing.T) {
 			if n := len(s.past.sums); n > 0 {
 				t.Errorf("%d sums at models are in memory before the study has reached one, want none", n)
 			}
-			return guard{&part{Config: Config{Sums: s}}}
+			return guard{&part{Sums: s}}
 		}
 
 		running := open(k.Homes[0])

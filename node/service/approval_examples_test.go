@@ -30,7 +30,7 @@ func TestEachApproverStatesTheMostExamplesOfAPatient(t *testing.T) {
 	}
 	require.NoError(t, os.WriteFile(filepath.Join(f.Homes[2], policy.File), []byte("require.noise = true\n"), 0o600))
 	bundle := &trainer.Bundle{}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"clips": true, "examples": 500}}))
 	files := map[string][]byte{"program.toml": bundle.Encode(), proposal.StudyFile: []byte("name = 'scans'\nrounds = 2\ntick = '20ms'\n" +
 		"[privacy]\nepsilon = 3\n[program]\nfile = 'program.toml'\n[program.settings]\nclips = true\nexamples = 500\n")}

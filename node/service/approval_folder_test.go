@@ -23,7 +23,7 @@ import (
 // folderStudy returns a study whose program copies ../data/name, and a folder for each hospital in which that file has its own path.
 func (f *federation) folderStudy() (files map[string][]byte, folders []string) {
 	bundle := &trainer.Bundle{}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: f.t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: f.t.TempDir()}
 	require.NoError(f.t, trainer.Inspect(f.t.Context(), cfg, bundle, trainer.Start{}))
 	bundle.Reads = &reads.Spec{Path: "../data"}
 	bundle.Run = append([]string{"-c", `cp ../data/name "$(cat ../data/name).seen" && exec "$0" "$@"`}, trainertest.Command()...)

@@ -224,7 +224,7 @@ func (c hiddenStudy) run(t *testing.T, f *federation, world int) Listed {
 	files := map[string][]byte{"d.toml": []byte(hiddenDictionary), "task.toml": []byte(hiddenTask)}
 	if c.processes {
 		program := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
-		cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+		cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 		require.NoError(t, trainer.Inspect(t.Context(), cfg, program, trainer.Start{}))
 		files["program.toml"] = program.Encode()
 	}
@@ -274,7 +274,7 @@ func newMask(t *testing.T, home, id string) func(string) string {
 	hashes := []string{id}
 	salts, err := os.ReadFile(filepath.Join(home, "record-salts.txt"))
 	require.NoError(t, err)
-	for _, opening := range strings.Split(string(salts), "\n") {
+	for opening := range strings.SplitSeq(string(salts), "\n") {
 		hashes = append(hashes, fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Replace(opening, " ", "", 1)))))
 	}
 

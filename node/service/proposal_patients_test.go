@@ -19,7 +19,7 @@ import (
 
 func TestAProgramWithPatientsIsNotSent(t *testing.T) {
 	bundle := &trainer.Bundle{}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{}))
 	filesWith := func(name, sample string) map[string][]byte {
 		bundle.Files = []trainer.File{{Name: "sample.csv", Text: sample}}

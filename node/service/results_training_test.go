@@ -28,7 +28,7 @@ func (f *federation) packProgram() (folder string) {
 
 	bundle := &trainer.Bundle{}
 	require.NoError(f.t, bundle.AddFiles(folder, []string{"weights.bin"}))
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: f.t.TempDir(), Blobs: folder}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: f.t.TempDir(), Blobs: folder}
 	require.NoError(f.t, trainer.Inspect(f.t.Context(), cfg, bundle, trainer.Start{}))
 	require.NoError(f.t, os.WriteFile(filepath.Join(folder, "program.toml"), bundle.Encode(), 0o600))
 

@@ -31,7 +31,7 @@ type endedScript struct {
 func newEndedScript(t *testing.T, f *federation) endedScript {
 	folder := f.packProgram()
 	bundle := &trainer.Bundle{}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"script": "saves"}}))
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "program.toml"), bundle.Encode(), 0o600))
 	hash := f.runProgram(folder, "", "[program.settings]\nscript = 'saves'\n")

@@ -76,7 +76,7 @@ func (f *federation) proposeWithFiles(i int, name, text string) *Shown {
 	}
 	if strings.Contains(text, "program.toml") {
 		program := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
-		cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: f.t.TempDir()}}
+		cfg := trainer.Config{Command: trainertest.Command(), Folder: f.t.TempDir()}
 		require.NoError(f.t, trainer.Inspect(f.t.Context(), cfg, program, trainer.Start{}))
 		files["program.toml"] = program.Encode()
 	}

@@ -47,7 +47,7 @@ func TestAHybridProgramIsProposedAndTrained(t *testing.T) {
 
 	settings := map[string]any{"values": protocol.MinHybridLength}
 	bundle := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: settings}))
 	text := fmt.Sprintf(`name = "wide"
 scheme = "paillier"

@@ -141,7 +141,7 @@ func TestAllEntryPointsAgreeOnEachKind(t *testing.T) {
 	t.Parallel()
 
 	program := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, program, trainer.Start{}))
 	takes := long.Some(t, 2)
 	for _, k := range kindsOfStudy {

@@ -25,7 +25,7 @@ func TestAProgramIsProposed(t *testing.T) {
 	f := newRealFederation(t, 4)
 	command := strings.Join(trainertest.Command(), " ")
 	bundle := &trainer.Bundle{Files: []trainer.File{{Name: "train.py", Text: "pass\n"}}}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{}))
 	allow := func(i int) {
 		require.NoError(t, os.WriteFile(filepath.Join(f.Homes[i], "config.toml"), []byte("name = \"x\"\nprogram = \""+command+"\"\n"),

@@ -24,7 +24,7 @@ func TestAScriptRunsToItsEndWhereAHospitalBeganAndNeverWithdrew(t *testing.T) {
 	f := newRealFederation(t, 5)
 	folder := f.packProgram()
 	bundle := &trainer.Bundle{Files: []trainer.File{{Name: "train.py"}}}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"script": "saves"}}))
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "program.toml"), bundle.Encode(), 0o600))
 	for i := range f.services {

@@ -38,7 +38,7 @@ func TestAModelTravelsAndIsValidated(t *testing.T) {
 	f := newRealFederation(t, 3)
 	folder := f.packProgram()
 	bundle := &trainer.Bundle{}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"values": 20_000, "first": 7}}))
 	require.NoError(t, bundle.SaveInitial(filepath.Join(folder, "program.toml")))
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "program.toml"), bundle.Encode(), 0o600))
@@ -73,7 +73,7 @@ func TestAProgramIsProposedWithoutItsUntrainedModel(t *testing.T) {
 	f := newRealFederation(t, 3)
 	folder := f.packProgram()
 	bundle := &trainer.Bundle{}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{Settings: map[string]any{"values": 20_000}}))
 	require.NoError(t, bundle.SaveInitial(filepath.Join(t.TempDir(), "program.toml")))
 	require.NoError(t, os.WriteFile(filepath.Join(folder, "program.toml"), bundle.Encode(), 0o600))

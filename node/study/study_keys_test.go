@@ -31,8 +31,8 @@ func TestKeysAreExplained(t *testing.T) {
 
 // keysOf returns the keys of a struct that TOML is decoded into, and the keys of its tables.
 func keysOf(s reflect.Type, prefix string) (keys []string) {
-	for i := range s.NumField() {
-		field := s.Field(i)
+	for field := range s.Fields() {
+		field := field
 		name, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
 		kind := field.Type
 		if kind.Kind() == reflect.Pointer {

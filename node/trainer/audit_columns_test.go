@@ -7,7 +7,7 @@ func TestOnlyManyDistantMeansSuggestOtherColumns(t *testing.T) {
 	hospital := func(name string, count int64, means []float64) scalerInputs {
 		in := make(scalerInputs, 1)
 		for _, mean := range means {
-			in[0].Columns = append(in[0].Columns, ownColumn{scaledColumn: scaledColumn{Name: name, Count: count, Mean: mean, Variance: 1}})
+			in[0].Columns = append(in[0].Columns, ownColumn{Name: name, Count: count, Mean: mean, Variance: 1})
 		}
 		return in
 	}

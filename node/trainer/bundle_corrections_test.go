@@ -24,7 +24,7 @@ func packedRegression(t *testing.T, corrections ...string) *Bundle {
 func TestAPackedProgramGetsOnlyItsOwnCorrections(t *testing.T) {
 	for _, want := range [][]string{nil, {standardisedOutcome}} {
 		for _, inspect := range []bool{false, true} {
-			frame := packedRegression(t, want...).startFrame(Start{modelRequest: modelRequest{Inspect: inspect}})
+			frame := packedRegression(t, want...).startFrame(Start{Inspect: inspect})
 			if !slices.Equal(frame.Corrections, want) {
 				t.Errorf("the program is offered %v, want %v", frame.Corrections, want)
 			}

@@ -97,7 +97,7 @@ func TestAnotherUntrainedModelIsRefused(t *testing.T) {
 	b.Untrained = digest(nil)
 	b, err := ParseBundle(b.Encode())
 	require.NoError(t, err)
-	h := New(t.Context(), &Plan{Bundle: b}, Config{Place: Place{Blobs: folder}})
+	h := New(t.Context(), &Plan{Bundle: b}, Config{Blobs: folder})
 	_, err = h.Start()
 	if want := "program.initial.safetensors: it is not the untrained model"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
@@ -119,7 +119,7 @@ for task in consilium.rounds([("body", body), ("head", np.zeros(1, "f4"))], kind
     task.answer([body, task.received()["head"] + 1], 100)
 `, Config{})
 	require.NoError(t, err)
-	s.repack(Start{modelRequest: modelRequest{MaxValues: 5000}})
+	s.repack(Start{MaxValues: 5000})
 	if s.plan.HashedValues != 5000 || s.plan.Local != nil || s.plan.Initial != nil || s.plan.FixedValues != "" {
 		t.Fatalf("%s", s.plan.Encode())
 	}

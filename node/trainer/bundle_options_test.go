@@ -35,7 +35,7 @@ for task in consilium.rounds([*frozen.items(), ("head", np.zeros(1, "f4"))], kin
     task.answer([*frozen.values(), task.received()["head"] + 1], 100)
 `, Config{})
 	require.NoError(t, err)
-	local := Start{modelRequest: modelRequest{HashFixed: true}}
+	local := Start{HashFixed: true}
 	packed := s.repack(local)
 
 	state, r := s.train(s.config(1, packed), nil, 1)
@@ -94,7 +94,7 @@ func TestAFactorScalesTheStepAndTheDecayOfItsTensor(t *testing.T) {
 	packed.options.Rates = map[string]float64{"body.w": 0.01, "b": 2}
 	b, err := ParseBundle(packed.Encode())
 	require.NoError(t, err)
-	p, err := NewPlan(Plan{Bundle: b, Parties: 3, Settings: Settings{Rate: 0.1, Decay: 0.5}})
+	p, err := NewPlan(Plan{Bundle: b, Parties: 3, Rate: 0.1, Decay: 0.5})
 	require.NoError(t, err)
 	s, err := p.decodeState(p.initialState(floats(1, 1, 1)))
 	require.NoError(t, err)
@@ -155,7 +155,7 @@ func TestFrozenTensorsAreComparedBeforeTheSumsOfPooled(t *testing.T) {
 	cfg.SetTable(rows, pooledVariables, make([]bool, rows.Rows))
 	s, err := packPython(t, "numpy", cachesPooled, cfg)
 	require.NoError(t, err)
-	s.repack(Start{modelRequest: modelRequest{HashFixed: true}})
+	s.repack(Start{HashFixed: true})
 
 	exact, err := NewPlan(Plan{Bundle: s.plan.Bundle, Parties: 3})
 	require.NoError(t, err)

@@ -28,7 +28,7 @@ func TestAModelKeepsTheScaleOfItsImages(t *testing.T) {
 	begin := func(extensions string, inputs []string, validated string) (*Plan, []byte) {
 		d, err := table.ParseDictionary([]byte("[variable]\nimage = { file = [" + extensions + "] }"))
 		require.NoError(t, err)
-		plan := planOf(t, Plan{Settings: Settings{Validate: validated != ""}})
+		plan := planOf(t, Plan{Validate: validated != ""})
 		plan.Inputs = inputs
 		plan.NameClasses(d)
 		state, err := start(t, plan, "a1", func(cfg *Config) { cfg.Start = validated }).Start()

@@ -71,7 +71,7 @@ func TestJointNormsUnderSGDHaveToBeAccepted(t *testing.T) {
 	} {
 		b := withNorms()
 		b.options.Accept, b.options.ChoosesJointNorm = c.accept, !c.isStored
-		_, err := NewPlan(Plan{Bundle: b, Parties: 3, Settings: Settings{Optimiser: c.optimiser}})
+		_, err := NewPlan(Plan{Bundle: b, Parties: 3, Optimiser: c.optimiser})
 		if (err != nil) != c.isRefused || errors.Is(err, ErrDiffers) != c.isRefused {
 			t.Errorf("%+v: %v", c, err)
 		}

@@ -102,7 +102,7 @@ func TestOnlyAScriptThatHasTrainedHereRunsOnceMore(t *testing.T) {
 		p := *trained
 		p.Bundle = new(*trained.Bundle)
 		isLaunched := false
-		cfg := Config{Number: 1, Keep: t.TempDir(), Place: Place{Command: []string{"true"}, Folder: t.TempDir()}}
+		cfg := Config{Number: 1, Keep: t.TempDir(), Command: []string{"true"}, Folder: t.TempDir()}
 		cfg.Admit = func() (reads.Data, error) {
 			isLaunched = true
 			return reads.Data{}, errors.New("no further")
@@ -190,7 +190,7 @@ func TestAnOlderLibraryMaySumTheScalersOfAnOlderPack(t *testing.T) {
 func answering(t *testing.T, p *Plan) *Trainer {
 	const script = `printf '{"type":"model","tensors":[{"name":"w","dtype":"F32","shape":[1]}],"bytes":4}\n0000` +
 		`{"type":"update","round":7,"examples":40,"bytes":4}\n0000'; exec cat 3>&1 >/dev/null`
-	h := New(t.Context(), p, Config{Number: 1, Place: Place{Command: []string{"sh", "-c", script}, Folder: t.TempDir()}})
+	h := New(t.Context(), p, Config{Number: 1, Command: []string{"sh", "-c", script}, Folder: t.TempDir()})
 	t.Cleanup(h.Close)
 	return h
 }

@@ -24,7 +24,7 @@ for task in consilium.rounds([*frozen.items(), ("head", np.zeros(1, "f4"))], kin
 func TestSeededFrozenTensorsTravelBesideALocalBody(t *testing.T) {
 	s, err := packPython(t, "numpy", fmt.Sprintf(seededPooler, embedded/4+1), Config{})
 	require.NoError(t, err)
-	s.cfg.Blobs = s.repack(Start{modelRequest: modelRequest{HashFixed: true}})
+	s.cfg.Blobs = s.repack(Start{HashFixed: true})
 	if len(s.plan.Local) != 1 || s.plan.HashedValues != 50_000 {
 		t.Fatalf("%v are sent and %d values are hashed, want the pooler and 50000", s.plan.Local, s.plan.HashedValues)
 	}
@@ -54,7 +54,7 @@ func TestSeededFrozenTensorsTravelBesideALocalBody(t *testing.T) {
 	wantError(t, err, `the frozen tensor "body" differs`)
 
 	s.plan.Files[0].Text = fmt.Sprintf(seededPooler, maxSentFrozen+1)
-	s.repack(Start{modelRequest: modelRequest{HashFixed: true}})
+	s.repack(Start{HashFixed: true})
 	if len(s.plan.Local) != 0 || len(s.plan.Faults) != 1 {
 		t.Errorf("with a large pooler, %v are sent with the warnings %q, want none and one warning", s.plan.Local, s.plan.Faults)
 	}

@@ -22,7 +22,7 @@ func TestAScriptsLastRunLeavesItsFilesAndItsOutput(t *testing.T) {
 	for _, command := range [][]string{trainertest.Command(), {socket}} {
 		for script, remark := range map[string]string{"saves": "", "fails": "last run failed", "reshuffles": "Two launches"} {
 			settings := map[string]any{"script": script}
-			cfg := Config{Hospital: "a1", Place: Place{Command: trainertest.Command(), Folder: t.TempDir()}, Keep: t.TempDir()}
+			cfg := Config{Hospital: "a1", Command: trainertest.Command(), Folder: t.TempDir(), Keep: t.TempDir()}
 			b := &Bundle{Files: []File{{"train.py", "packed"}}}
 			require.NoError(t, Inspect(t.Context(), cfg, b, Start{Settings: settings}))
 			b, err := ParseBundle(b.Encode())
@@ -70,7 +70,7 @@ func TestARehearsalNoticesEachHospitalsOwnClassWeights(t *testing.T) {
 
 	for script, want := range map[string]bool{"saves": false, "reshuffles": true} {
 		start := Start{Parties: 2, Settings: map[string]any{"script": script}}
-		cfg := Config{Hospital: "a1", Place: Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+		cfg := Config{Hospital: "a1", Command: trainertest.Command(), Folder: t.TempDir()}
 		b := &Bundle{}
 		require.NoError(t, Inspect(t.Context(), cfg, b, start))
 		if faults := auditHospitals(t.Context(), b, start, []Config{cfg, cfg}); slices.Contains(faults, fitted{Kind: "loss"}.fault()) != want {

@@ -266,7 +266,7 @@ func TestAScriptsPatienceAndHistoryCountEpochs(t *testing.T) {
 
 	for _, every := range []int{0, 1, 2} {
 		rule := curve.Rule{Metric: "loss", Least: true, Patience: 3, ForAll: true, InEpochs: true}
-		p, final := hospitals.train(t, Plan{Bundle: scriptBundle(t, l, "loss"), Rule: rule, Settings: Settings{EvaluateEvery: every}})
+		p, final := hospitals.train(t, Plan{Bundle: scriptBundle(t, l, "loss"), Rule: rule, EvaluateEvery: every})
 		s, _ := p.decodeState(final)
 		course, _ := p.Course(final)
 

@@ -162,7 +162,7 @@ func TestPooledStatisticsAreSummedOnce(t *testing.T) {
 	got["a prediction"] = decodePreprocessing(predicting.preprocessing).Pooled
 
 	for use, validate := range map[string]bool{"a validation": true, "a further training": false} {
-		later := planOf(t, Plan{Settings: Settings{Validate: validate}})
+		later := planOf(t, Plan{Validate: validate})
 		first, err := pooledHospitals(t, later, pooledTables(t, 2, 0.5, 50), path)[0].Start()
 		require.NoError(t, err)
 		if step, _, _ := later.Next(first); step == model.StepStandardise {
@@ -182,7 +182,7 @@ func TestAModelWithoutItsPooledStatisticsIsRefused(t *testing.T) {
 	other := planOf(t, Plan{})
 	path, file := writeModel(t, other, other.initialState(nil))
 
-	plan := planOf(t, Plan{Settings: Settings{Validate: true}})
+	plan := planOf(t, Plan{Validate: true})
 	_, validation := pooledHospitals(t, plan, pooledTables(t, 1, 0.3, 50), path)[0].Start()
 	if _, prediction := plan.ReadTrained(file); validation != errNoPooled || prediction != errNoPooled {
 		t.Error(validation, prediction)

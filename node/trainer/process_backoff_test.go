@@ -89,7 +89,7 @@ func TestASandboxOfAnEarlierReleaseGetsNoArchive(t *testing.T) {
 	})
 	admit := func() (reads.Data, error) { return reads.Data{Folder: "/srv/ct", InPlace: true}, nil }
 
-	cfg := Config{Place: Place{Command: []string{command}, Admit: admit}}
+	cfg := Config{Command: []string{command}, Admit: admit}
 	_, err := cfg.launchWithData(&Bundle{Reads: &reads.Spec{Path: "data"}})
 	if err == nil || !strings.Contains(err.Error(), "same release") {
 		t.Errorf("got %v, want the advice to upgrade the sandbox", err)
@@ -123,7 +123,7 @@ func TestACrashIsAwaitedOnceASumHasHadTheProgramsAnswers(t *testing.T) {
 		from int // the first step in which it is
 	}{
 		{&Plan{}, 1},
-		{&Plan{Settings: Settings{Validate: true}}, 2},
+		{&Plan{Validate: true}, 2},
 		{&Plan{dp: &dpsgd{}}, 2}, // the program has no part in a private count
 	} {
 		for step := range 3 {

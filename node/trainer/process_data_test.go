@@ -26,7 +26,7 @@ func TestEveryLaunchFindsItsOwnRowsInTheFile(t *testing.T) {
 		Files: []File{{"run.sh", fmt.Sprintf(`cp ../all.csv '%s' && exec "$@"`, seen)}},
 		Reads: &reads.Spec{Path: "../all.csv", Delimiter: ";", Columns: []reads.Column{{Header: "Name"}, {Header: "Age", Variable: "age"}}},
 	}
-	cfg := Config{Place: Place{Folder: t.TempDir()}}
+	cfg := Config{Folder: t.TempDir()}
 	cfg.SetTable(table.Empty(&table.Dictionary{Variables: []table.Variable{{Name: "age"}}}), []string{"age"}, nil)
 
 	for i, command := range []string{"sh", "sh", socket} {
@@ -56,7 +56,7 @@ func TestAFolderThatTheSandboxShowsToAllIsRefused(t *testing.T) {
 	long.SkipIfShort(t)
 
 	socket, _, _ := serviceManager(t) // it hides nothing that exists
-	cfg := Config{Place: Place{Command: []string{socket}, DataFolder: t.TempDir()}}
+	cfg := Config{Command: []string{socket}, DataFolder: t.TempDir()}
 	_, err := cfg.launchWithData(&Bundle{Reads: &reads.Spec{Path: "data"}})
 	if err == nil || !strings.Contains(err.Error(), "BindReadOnlyPaths") {
 		t.Errorf("got %v, want a refusal with advice for the administrator", err)
@@ -101,7 +101,7 @@ func TestAnOverwrittenOriginalHoldsTheNextLaunch(t *testing.T) {
 
 	for _, isTrial := range []bool{false, true} {
 		folder := largeFolder(t)
-		cfg := Config{Place: Place{Command: []string{"sh"}, Folder: t.TempDir()}, Keep: t.TempDir()}
+		cfg := Config{Command: []string{"sh"}, Folder: t.TempDir(), Keep: t.TempDir()}
 		keep := cfg.Keep
 		cfg.Admit = func() (reads.Data, error) { return reads.Data{Folder: folder}, reads.Site{}.CheckApproval(keep) }
 		if isTrial {
@@ -127,7 +127,7 @@ func TestAnOverwrittenOriginalHoldsTheNextLaunch(t *testing.T) {
 func BenchmarkLaunchInPlace(b *testing.B) {
 	socket, _, _ := serviceManager(b)
 	bundle := &Bundle{}
-	require.NoError(b, Inspect(b.Context(), Config{Place: Place{Command: trainertest.Command(), Folder: b.TempDir()}}, bundle, Start{}))
+	require.NoError(b, Inspect(b.Context(), Config{Command: trainertest.Command(), Folder: b.TempDir()}, bundle, Start{}))
 	bundle.Reads = &reads.Spec{Path: "data"}
 
 	for _, c := range [][2]int64{{10, 0}, {200_000, 1 << 40}} {
@@ -138,7 +138,7 @@ func BenchmarkLaunchInPlace(b *testing.B) {
 		require.NoError(b, os.Truncate(filepath.Join(folder, "0"), c[1]))
 
 		site := reads.NewSite(b.TempDir(), socket, []string{folder})
-		cfg := Config{Place: Place{Command: []string{socket}, Admit: func() (reads.Data, error) { return site.Provide(folder) }}}
+		cfg := Config{Command: []string{socket}, Admit: func() (reads.Data, error) { return site.Provide(folder) }}
 		b.Run(fmt.Sprint(c[0], " files"), func(b *testing.B) {
 			for b.Loop() {
 				p, _, err := cfg.handshake(b.Context(), bundle, Start{})

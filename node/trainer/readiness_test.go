@@ -49,7 +49,7 @@ func TestEachObstacleHasItsRemedy(t *testing.T) {
 	archive := t.TempDir()
 	require.NoError(t, os.MkdirAll(archive+"/unbound/empty", 0o700))
 	inPlace := func(folder string) *reads.Survey {
-		return &reads.Survey{Bytes: 1 << 60, Data: reads.Data{Folder: folder, InPlace: true}}
+		return &reads.Survey{Bytes: 1 << 60, Folder: folder, InPlace: true}
 	}
 
 	for _, c := range []struct {

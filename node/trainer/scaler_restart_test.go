@@ -15,7 +15,7 @@ func scalingShell(t *testing.T, fields, column string, examples int) Config {
 		`"scalers":[{"rows":40,%s,"columns":[{"count":40,"mean":60,"variance":9,"uncommon":30%s}]}]}\n\0\0\0\0` +
 		`{"type":"update","round":1,"examples":%d,"bytes":4}\n\0\0\0\0`
 	script := "printf '" + fmt.Sprintf(frames, fields, column, examples) + "'; exec cat 3>&1 >/dev/null"
-	return Config{Number: 1, Place: Place{Command: []string{"sh", "-c", script}, Folder: t.TempDir()}}
+	return Config{Number: 1, Command: []string{"sh", "-c", script}, Folder: t.TempDir()}
 }
 
 func TestAHospitalAddsOnlyTheValuesThatWereChecked(t *testing.T) {

@@ -77,7 +77,7 @@ func TestAScalersCopiesAndDifferencesCountByPatient(t *testing.T) {
 		"oversampled visits": {140, 40, 45, 40, 1},
 	} {
 		in := scalerInputs{{Rows: c.rows, Copies: c.copies}}
-		in[0].Columns = []ownColumn{{scaledColumn: scaledColumn{Count: 100}, Uncommon: c.uncommon, Copies: c.uncommonCopies, Differing: new(10)}}
+		in[0].Columns = []ownColumn{{Count: 100, Uncommon: c.uncommon, Copies: c.uncommonCopies, Differing: new(10)}}
 		if got := in.byPatient(visits, true)[0]; got.Uncommon != c.want || *got.Differing != 2 {
 			t.Errorf("%s: %d patients are uncommon and %d differ, want %d and 2", name, got.Uncommon, *got.Differing, c.want)
 		}

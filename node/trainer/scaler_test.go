@@ -18,7 +18,7 @@ import (
 )
 
 func columnOf(values []float64) ownColumn {
-	c := ownColumn{scaledColumn: scaledColumn{Name: "x", Count: int64(len(values))}, Uncommon: disclosure.Uncommon(values)}
+	c := ownColumn{Name: "x", Count: int64(len(values)), Uncommon: disclosure.Uncommon(values)}
 	for _, x := range values {
 		c.Mean += x / float64(c.Count)
 	}

@@ -71,7 +71,7 @@ func TestAStudyWarnsWhereBatchNormCannotBeJoint(t *testing.T) {
 	}{
 		{Plan{Rounds: 80}, ""},
 		{Plan{Rounds: 79}, "need about 80 rounds, and the training has 79"},
-		{Plan{Rounds: 80, Settings: Settings{LocalSteps: 2}}, localWarning},
+		{Plan{Rounds: 80, LocalSteps: 2}, localWarning},
 	} {
 		c.plan.Bundle, c.plan.Parties = withNorms(), 3
 		p, err := NewPlan(c.plan)
@@ -180,7 +180,7 @@ data = torch.utils.data.TensorDataset(4.0 * y[:, None] + torch.randn(40, 1), y)
 consilium.fit(model, data, test=data, norm="joint")
 `, Config{})
 	require.NoError(t, err)
-	plan, err := NewPlan(Plan{Bundle: s.plan.Bundle, Parties: 2, Rounds: 60, Settings: Settings{Rate: 0.05, EvaluateEvery: 60}})
+	plan, err := NewPlan(Plan{Bundle: s.plan.Bundle, Parties: 2, Rounds: 60, Rate: 0.05, EvaluateEvery: 60})
 	require.NoError(t, err)
 
 	hospitals := []*Trainer{New(t.Context(), plan, s.config(1, "")), New(t.Context(), plan, s.config(2, ""))}

@@ -15,7 +15,7 @@ import (
 // jointChange returns the model after the count and one round of plain averaging from zero, with the default range.
 func jointChange(t *testing.T, b *Bundle, updates []*update) []byte {
 	t.Helper()
-	p, err := NewPlan(Plan{Bundle: b, Settings: Settings{Optimiser: Average, Rate: 1}, Parties: len(updates)})
+	p, err := NewPlan(Plan{Bundle: b, Optimiser: Average, Rate: 1, Parties: len(updates)})
 	require.NoError(t, err)
 
 	state := p.initialState(nil)

@@ -65,8 +65,7 @@ func TestTellingTwoThingsIsNoticed(t *testing.T) {
 		},
 	}, programs...)
 	for party := 2; party <= 3; party++ {
-		var different *interactive.DifferentError
-		if !errors.As(report.Errors[party], &different) {
+		if _, ok := errors.AsType[*interactive.DifferentError](report.Errors[party]); !ok {
 			t.Errorf("party %d ended with %v", party, report.Errors[party])
 		}
 	}

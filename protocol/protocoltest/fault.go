@@ -195,7 +195,7 @@ func (g Grammar) span(f *Fault, text string) (err error) {
 
 // side parses the names of a partition.
 func (g Grammar) side(names string) (side protocol.Set, err error) {
-	for _, name := range strings.Split(names, ",") {
+	for name := range strings.SplitSeq(names, ",") {
 		party, err := g.party(name)
 		if err != nil {
 			return side, err

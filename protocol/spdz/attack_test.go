@@ -302,9 +302,8 @@ func TestNothingOpensOverAWrongFactor(t *testing.T) {
 					}
 					return e.Check()
 				})
-				var cheat *CheatError
 				for party := 1; party < liar; party++ {
-					if !errors.As(report.Errors[party], &cheat) {
+					if _, ok := errors.AsType[*CheatError](report.Errors[party]); !ok {
 						t.Fatalf("%v, guarded %v, party %d: %v", size, guarded, party, report.Errors[party])
 					}
 				}

@@ -134,8 +134,7 @@ func TestAnotherNumberOfBeforeTellsNothing(t *testing.T) {
 		return err
 	})
 	for party := 1; party <= 2; party++ {
-		var cheat *CheatError
-		if !errors.As(report.Errors[party], &cheat) {
+		if _, ok := errors.AsType[*CheatError](report.Errors[party]); !ok {
 			t.Fatalf("party %d: %v", party, report.Errors[party])
 		}
 	}

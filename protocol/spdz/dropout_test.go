@@ -78,7 +78,7 @@ func TestDropouts(t *testing.T) {
 	long.SkipIfShort(t)
 
 	const count = 6
-	c := Training{Network: Network{Inputs: 1}, Rate: 0.25, Epochs: 3, Limit: 8}
+	c := Training{Inputs: 1, Rate: 0.25, Epochs: 3, Limit: 8}
 	went := 0
 	early := 0
 	late := 0
@@ -154,7 +154,7 @@ func resumeWithout(hospitals []hospital, gone int, c Training, cfg Config, seed 
 // random source repeats itself. If the sources of all homes repeated themselves, it would. That is how the test checks itself.
 func TestGoingBackDrawsFreshMasks(t *testing.T) {
 	const count = 6
-	c := Training{Network: Network{Inputs: 1}, Rate: 0.25, Epochs: 3, Limit: 8}
+	c := Training{Inputs: 1, Rate: 0.25, Epochs: 3, Limit: 8}
 	for _, passive := range []bool{true, false} {
 		cfg := Config{Threshold: 1, Passive: passive}
 		hospitals := make([]hospital, 3)

@@ -67,7 +67,7 @@ func TestPromises(t *testing.T) {
 func TestExplosionsOpenNothing(t *testing.T) {
 	const count = 12
 	for _, promised := range []bool{true, false} {
-		c := Training{Network: Network{Inputs: 1, Output: sigmoid}, Rate: 64, Epochs: 6, Limit: 8, Every: 6, Guard: Stop}
+		c := Training{Inputs: 1, Output: sigmoid, Rate: 64, Epochs: 6, Limit: 8, Every: 6, Guard: Stop}
 		if !promised {
 			c.Guard = Unsafe
 		}

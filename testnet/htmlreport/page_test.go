@@ -50,7 +50,7 @@ func TestPageExplainsAll(t *testing.T) {
 
 // Rounds in which nothing happens share one column, so that a long study fits on a phone.
 func TestQuietRoundsAreOneColumn(t *testing.T) {
-	r := &Run{Header: Header{Hospitals: []string{"north", "south", "east"}}}
+	r := &Run{Hospitals: []string{"north", "south", "east"}}
 	for i := range uint64(104) {
 		r.Rounds = append(r.Rounds, Round{Round: i, Included: r.Hospitals})
 	}

@@ -103,7 +103,7 @@ func (r *Series) Page(failed error) ([]byte, error) {
 
 // describeFault says who was affected, when and for how long.
 func (r *Series) describeFault(f protocoltest.Fault) string {
-	i := incident{Fault: Fault{Kind: f.Kind}}
+	i := incident{Kind: f.Kind}
 	for _, p := range f.Parties() {
 		i.Names = append(i.Names, r.Hospitals[p-1])
 	}

@@ -19,7 +19,7 @@ type pacedNodes struct {
 	aims     map[string]protocol.Phase // a fault that has struck counts as the release of "fault at NAME"
 }
 
-func newPacedNodes() *pacedNodes { return &pacedNodes{pacer: pacer{changed: func() {}}} }
+func newPacedNodes() *pacedNodes { return &pacedNodes{changed: func() {}} }
 
 func (p *pacedNodes) ask(study, name string, round uint64, phase protocol.Phase) {
 	takeFault := func() func() {

@@ -150,7 +150,7 @@ func privateProgram(t *testing.T, seed uint64) (*Federation, *sumRecorder) {
 	c, err := cohort.FromTask(t.Context(), "synthetic", "", 5, 1)
 	require.NoError(t, err)
 	config := func(p protocol.Party) trainer.Config {
-		cfg := trainer.Config{Number: int(max(p, 1)), Place: trainer.Place{Command: trainertest.Command(), Folder: t.TempDir()}}
+		cfg := trainer.Config{Number: int(max(p, 1)), Command: trainertest.Command(), Folder: t.TempDir()}
 		rows := c.Tables[cfg.Number-1]
 		cfg.SetTable(rows, []string{"age"}, make([]bool, rows.Rows))
 		return cfg

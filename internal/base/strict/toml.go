@@ -98,17 +98,17 @@ func keys(t reflect.Type, prefix []string) [][]string {
 	}
 
 	var found [][]string
-	for i := range t.NumField() {
-		tag, _, _ := strings.Cut(t.Field(i).Tag.Get("toml"), ",")
-		if t.Field(i).Anonymous && tag == "" { // its keys stand beside the others
-			found = append(found, keys(t.Field(i).Type, prefix)...)
+	for field := range t.Fields() {
+		tag, _, _ := strings.Cut(field.Tag.Get("toml"), ",")
+		if field.Anonymous && tag == "" { // its keys stand beside the others
+			found = append(found, keys(field.Type, prefix)...)
 		}
 		if tag == "-" || tag == "" {
 			continue
 		}
 		path := append(slices.Clone(prefix), tag)
 		found = append(found, path)
-		found = append(found, keys(t.Field(i).Type, path)...)
+		found = append(found, keys(field.Type, path)...)
 	}
 	return found
 }

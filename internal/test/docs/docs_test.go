@@ -63,7 +63,7 @@ func TestDocsLinksLeadSomewhere(t *testing.T) {
 var notInAnchor = regexp.MustCompile(`[^a-z0-9 _-]`)
 
 func hasHeading(text, anchor string) bool {
-	for _, line := range strings.Split(text, "\n") {
+	for line := range strings.SplitSeq(text, "\n") {
 		title := strings.TrimLeft(line, "#")
 		if title != line && anchorOf(title) == anchor {
 			return true

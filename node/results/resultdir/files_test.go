@@ -11,7 +11,7 @@ import (
 
 func TestEachAudienceGetsOnlyItsFiles(t *testing.T) {
 	folder := t.TempDir()
-	for _, name := range strings.Fields(`answer-10.csv answer-2.csv curve-3.csv here-3.csv index.html model.safetensors own.safetensors
+	for name := range strings.FieldsSeq(`answer-10.csv answer-2.csv curve-3.csv here-3.csv index.html model.safetensors own.safetensors
 		predictions.json report.html results.json training.json notes.txt index-2.html answer-x.csv .model.safetensors.partial`) {
 		require.NoError(t, os.WriteFile(filepath.Join(folder, name), nil, 0o600))
 	}

@@ -230,7 +230,7 @@ func (p program) update(out io.Writer, r request, hospital int) {
 func (p program) pack(t *testing.T, setting string) []byte {
 	file := p.name + ".py"
 	bundle := &trainer.Bundle{Run: []string{file}, Files: []trainer.File{{Name: file, Text: "pass\n"}}}
-	cfg := trainer.Config{Place: trainer.Place{Command: []string{setting}, Folder: t.TempDir()}}
+	cfg := trainer.Config{Command: []string{setting}, Folder: t.TempDir()}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{}))
 	return bundle.Encode()
 }

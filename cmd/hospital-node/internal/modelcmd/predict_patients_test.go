@@ -16,7 +16,7 @@ import (
 // scoreRows runs predict with a model's JSON, and returns the report, the rows and what people read.
 func scoreRows(t *testing.T, model, rows string, clip bool) (r *predictReport, scored, notes string) {
 	dir := t.TempDir()
-	f := &predictFlags{modelChoice: modelChoice{file: filepath.Join(dir, "model.json")}, patients: filepath.Join(dir, "new.csv"), clip: clip}
+	f := &predictFlags{file: filepath.Join(dir, "model.json"), patients: filepath.Join(dir, "new.csv"), clip: clip}
 	require.NoError(t, os.WriteFile(f.file, []byte(model), 0o600))
 	require.NoError(t, os.WriteFile(f.patients, []byte(rows), 0o600))
 

@@ -29,7 +29,7 @@ func TestPredictWarnsOfAnInputWithoutAColumn(t *testing.T) {
 	}
 
 	bundle := &trainer.Bundle{}
-	cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: dir}}
+	cfg := trainer.Config{Command: trainertest.Command(), Folder: dir}
 	require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{}))
 	bundle.Inputs = []string{"age", "bmi"}
 	bundle.Outcome = "ill"
@@ -48,7 +48,7 @@ func TestPredictWarnsOfAnInputWithoutAColumn(t *testing.T) {
 	// Both tables lack the outcome, as new patients do.
 	for patients, want := range map[string]int{"age\n40\n": 1, "age,bmi\n40,25\n": 0} {
 		var notes strings.Builder
-		f := &predictFlags{modelChoice: modelChoice{file: model}, patients: write("new.csv", patients)}
+		f := &predictFlags{file: model, patients: write("new.csv", patients)}
 		f.program = strings.Join(trainertest.Command(), " ")
 		_, err := runPredict(t.Context(), &cli.App{Stdout: io.Discard, Stderr: &notes}, f)
 		require.NoError(t, err)
@@ -90,7 +90,7 @@ func TestPredictByProgram(t *testing.T) {
 	out := &strings.Builder{}
 	errOut := &strings.Builder{}
 	a := &cli.App{Stdout: out, Stderr: errOut}
-	f := &predictFlags{modelChoice: modelChoice{home: home, study: "pilot"}, patients: write("new.csv", "age\n40\n70\n")}
+	f := &predictFlags{home: home, study: "pilot", patients: write("new.csv", "age\n40\n70\n")}
 	_, err = runPredict(t.Context(), a, f)
 	if err != nil || strings.ReplaceAll(out.String(), "\t", ",") != "age,prediction\n40,1\n70,2\n" {
 		t.Fatalf("%v\n%s%s", err, out, errOut)
@@ -102,7 +102,7 @@ func TestPredictByProgram(t *testing.T) {
 
 func TestTheFilesOfAnUnapprovedModelAreNeitherUnpackedNorRun(t *testing.T) {
 	m := &results.Trained{Plan: &trainer.Plan{Bundle: &trainer.Bundle{Run: []string{"other.py"}, Files: []trainer.File{{Name: "other.py"}}}}}
-	_, err := (&predictFlags{modelChoice: modelChoice{file: "out"}, program: "python3 train.py"}).programConfig(m, t.TempDir())
+	_, err := (&predictFlags{file: "out", program: "python3 train.py"}).programConfig(m, t.TempDir())
 	if err != nil || m.Plan.Run != nil || m.Plan.Files != nil {
 		t.Errorf("the model's own files would be unpacked or run: %v", err)
 	}

@@ -64,7 +64,7 @@ const estimatedRank = 16
 
 // plan returns the training with the stated settings.
 func (f *estimateFlags) plan(b *trainer.Bundle) (*trainer.Plan, error) {
-	return trainer.NewPlan(trainer.Plan{Bundle: b, Parties: f.hospitals, Rounds: f.rounds, Settings: trainer.Settings{Batch: f.batch}})
+	return trainer.NewPlan(trainer.Plan{Bundle: b, Parties: f.hospitals, Rounds: f.rounds, Batch: f.batch})
 }
 
 // estimate returns the cost of a training with the stated settings, and with those that would make it cheaper. seconds is the time of a

@@ -12,7 +12,6 @@ import (
 	"consilium/model/table"
 	"consilium/node/trainer"
 	"consilium/node/trainer/reads"
-	"consilium/node/trainer/scriptpack"
 )
 
 // shellProgram speaks the frames of a training program, without the seconds that Python takes to start. The lines in place of %s set the
@@ -79,7 +78,7 @@ func TestTheTrialsBlameAModelThatStartsFromPatients(t *testing.T) {
 		"a file without a sibling":    {lines: "w=$(cat data/scan.raw)", want: blamed},
 		"a weight for each row":       {lines: "w=" + allPatients, hasTable: true, want: initialDiffers},
 	} {
-		r, printed, err := tryShell(t, CheckFlags{Request: scriptpack.Request{IsTestnet: c.isTestnet}}, c.lines, c.hasTable)
+		r, printed, err := tryShell(t, CheckFlags{IsTestnet: c.isTestnet}, c.lines, c.hasTable)
 		if c.want == blamed {
 			if !strings.Contains(fmt.Sprint(err), blamed) {
 				t.Errorf("%s: got %v, want a refusal", name, err)

@@ -149,7 +149,7 @@ func checkOnlyStudy(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return cli.BadInput(errors.New("--study runs the study's own program: leave out the command"))
 	}
-	for _, name := range strings.Fields("table dictionary reads file public setting out frozen rounds batch hospitals line") {
+	for name := range strings.FieldsSeq("table dictionary reads file public setting out frozen rounds batch hospitals line") {
 		if cmd.Flags().Changed(name) {
 			return cli.BadInput(fmt.Errorf("--%s is for packing a program, and cannot be combined with --study", name))
 		}

@@ -87,7 +87,7 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		*study = study.Outside()
 	}
 
-	r := &resultsReport{Results: service.Results{Study: study.Name, Hash: study.Hash, Answers: json.RawMessage("[]")}}
+	r := &resultsReport{Study: study.Name, Hash: study.Hash, Answers: json.RawMessage("[]")}
 	if study.Trains {
 		if r.Training, err = awaitTraining(ctx, a, client, study); err != nil {
 			return nil, err

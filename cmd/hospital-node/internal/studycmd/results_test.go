@@ -54,7 +54,7 @@ func TestPredictIsAdvisedOnlyForAModelThatItCanUse(t *testing.T) {
 		}
 
 		bundle := &trainer.Bundle{}
-		cfg := trainer.Config{Place: trainer.Place{Command: trainertest.Command(), Folder: home}}
+		cfg := trainer.Config{Command: trainertest.Command(), Folder: home}
 		require.NoError(t, trainer.Inspect(t.Context(), cfg, bundle, trainer.Start{}))
 		bundle.Method = c.method
 		bundle.Outcome = c.outcome

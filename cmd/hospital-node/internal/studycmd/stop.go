@@ -65,7 +65,7 @@ func recordWithdrawal(a *cli.App, f *Flags, name string) (*Report, error) {
 	}
 	a.Printf("%s: %s\n", cmp.Or(study.Name, study.Hash), now)
 	printUnheard(a, f.Home, study.Hash)
-	return &Report{Listed: service.Listed{Name: study.Name, Hash: study.Hash, State: study.State, Mine: "no", Now: now}, Unheard: true}, nil
+	return &Report{Name: study.Name, Hash: study.Hash, State: study.State, Mine: "no", Now: now, Unheard: true}, nil
 }
 
 func printUnheard(a *cli.App, home, hash string) {

@@ -30,7 +30,7 @@ func TestWatchPrintsALineForEachRound(t *testing.T) {
 	var out strings.Builder
 	w := &watcher{tell: func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }}
 	r := curve.Report{
-		Curve:     curve.Curve{Metrics: []string{"loss"}, Rounds: 24, Points: []curve.Point{{}}},
+		Metrics: []string{"loss"}, Rounds: 24, Points: []curve.Point{{}},
 		Hospitals: []string{"aachen", "bern", "chur", "dresden"},
 		Absences:  []curve.Absence{{Hospital: "chur", From: 2, To: 2}},
 		Own:       []curve.Own{{Hospital: "bern"}},
@@ -66,7 +66,7 @@ net: Waiting for Chur.
 func TestWatchPromisesNoTimeForATrainingThatMaySettle(t *testing.T) {
 	var line string
 	w := &watcher{tell: func(format string, args ...any) { line = fmt.Sprintf(format, args...) }}
-	r := curve.Report{Curve: curve.Curve{Rounds: 300, Points: []curve.Point{{}}}, MaySettle: true}
+	r := curve.Report{Rounds: 300, Points: []curve.Point{{}}, MaySettle: true}
 	for round := 1; round <= 3; round++ {
 		r.Points = append(r.Points, curve.Point{Round: round})
 		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Round: uint64(round)}
@@ -116,7 +116,7 @@ func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 		status: func(format string, args ...any) { status = fmt.Sprintf(format, args...) },
 	}
 	r := curve.Report{
-		Curve:     curve.Curve{Rounds: 500, Points: []curve.Point{{}}},
+		Rounds: 500, Points: []curve.Point{{}},
 		Hospitals: []string{"aachen", "bern", "chur", "dresden"},
 		Absences:  []curve.Absence{{Hospital: "chur", From: 2, To: 9}},
 	}
@@ -182,7 +182,7 @@ func TestWatchJudgesTheTimeLeftAfterAPauseOrARestart(t *testing.T) {
 	for name, skipped := range map[string]int{"pause": 0, "restart": 30} {
 		var line string
 		w := &watcher{tell: func(format string, args ...any) { line = fmt.Sprintf(format, args...) }}
-		r := curve.Report{Curve: curve.Curve{Rounds: 100, Points: []curve.Point{{}}}, Hospitals: []string{"aachen", "bern", "chur"}}
+		r := curve.Report{Rounds: 100, Points: []curve.Point{{}}, Hospitals: []string{"aachen", "bern", "chur"}}
 		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Activity: &health.Activity{Code: health.InRound}}
 		second := int64(0)
 		look := func(rounds int) {

@@ -87,8 +87,8 @@ func (f Fit) candidates() (all []candidate) {
 		ranks = append(ranks, math.Sqrt(relevance))
 		if j < len(f.inputNumbers()) {
 			ranks[j] += numberBonus
-			curves = append(curves, candidate{shape: shape{form: valley, first: j, second: j}, threshold: 2.3},
-				candidate{shape: shape{form: ledge, first: j, second: j}, threshold: 2.8})
+			curves = append(curves, candidate{form: valley, first: j, second: j, threshold: 2.3},
+				candidate{form: ledge, first: j, second: j, threshold: 2.8})
 		}
 	}
 

@@ -18,7 +18,7 @@ func TestWhereAQuartileLies(t *testing.T) {
 		{"6 6 2 7 7", 2, 2, 5},
 	} {
 		var held []float64
-		for _, text := range strings.Fields(c.held) {
+		for text := range strings.FieldsSeq(c.held) {
 			n, err := strconv.Atoi(text)
 			if err != nil {
 				t.Fatal(err)

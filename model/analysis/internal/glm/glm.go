@@ -158,7 +158,7 @@ func lm(c rcall.Call) (*engine.Spec, error) {
 }
 
 // FamilyOf returns the family that a call of glm names.
-func FamilyOf(e formula.Expr) string { return readFamily((&rcall.Options{Call: rcall.Call{Expr: e}})) }
+func FamilyOf(e formula.Expr) string { return readFamily((&rcall.Options{Expr: e})) }
 
 // newSpec reads the right side of the formula, and the options that all generalised linear models take.
 func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, error) {

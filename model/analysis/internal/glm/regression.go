@@ -79,7 +79,7 @@ func (t outcomeTotals) values() []float64 {
 }
 
 func outcomeTotalsOf(v []float64) outcomeTotals {
-	return outcomeTotals{outcome: v[0], exposure: v[1], Constants: fit.Constants{Omitted: v[2], Saturated: v[3]}}
+	return outcomeTotals{outcome: v[0], exposure: v[1], Omitted: v[2], Saturated: v[3]}
 }
 
 // begin stores the first sum, and starts each search from the intercept that fits the mean outcome.

@@ -18,7 +18,7 @@ func TestTheNoteNamesTheLevelsThatAPrivateModelDoesNotTellApart(t *testing.T) {
 	} {
 		var columns []fitted.Standardised
 		for _, level := range c.indicated {
-			columns = append(columns, fitted.Standardised{Column: fitted.Column{Factors: []fitted.Factor{{Variable: "state", Level: level}}}})
+			columns = append(columns, fitted.Standardised{Factors: []fitted.Factor{{Variable: "state", Level: level}}})
 		}
 		n := Network{Adaptive: &adaptive.Problem{Inputs: []*table.Variable{{Name: "state", Levels: c.levels}}}}
 		if got := n.describeFeatures(columns); got != want {

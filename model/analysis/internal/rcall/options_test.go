@@ -15,7 +15,7 @@ func TestOptions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &Options{Call: Call{Expr: e, Context: Context{Dictionary: dictionary}}, Example: "f(y ~ x, a = 1)"}
+		return &Options{Expr: e, Dictionary: dictionary, Example: "f(y ~ x, a = 1)"}
 	}
 	o := read(`f(y ~ x, kind = "B", other = A, yes = TRUE, no = F, ends = c(-1, 2.5), by = arm, ps(arm ~ age))`)
 	if o.Choice("kind", "A", "A", "B") != "B" || o.Choice("other", "B", "A", "B") != "A" || o.Choice("none", "C", "A") != "C" ||

@@ -141,7 +141,7 @@ func (a *assembler) squareTiles() {
 
 // corner multiplies each of five rows at SI by those after it, up to row width.
 func (a *assembler) corner(width int) {
-	for j := 0; j < width; j++ {
+	for j := range width {
 		a.op("VMOVDQU64 %d(SI), %s", j*row, factor(j))
 	}
 	for i := range 5 {
