@@ -129,6 +129,9 @@ const latency = 20 * time.Millisecond
 // links of 100 Mbit/s and a latency of 20 ms, and replaces the Unix sockets of their homes with pipes. The network is closed when the
 // test ends, or earlier by the caller.
 func (f *Federation) Simulate() *simnet.Simnet {
+	// An HTTP server that is closed just after a reply may sleep for half a second, and virtual time stops with the test.
+	f.t.Cleanup(func() { time.Sleep(time.Second) })
+
 	net, newHost := startNetwork(func(from, to int) time.Duration {
 		if delay := f.delay.Load(); delay != nil {
 			return (*delay)(from, to)
