@@ -96,6 +96,7 @@ func relativeDistance(t *testing.T, got, want []byte) float64 {
 
 // The accuracy of low-rank gradients is measured by testdata/lowrank.py, which has to compute what real nodes do.
 func TestLowRankSimulationAgreesWithRealNodes(t *testing.T) {
+	long.SkipUnlessLong(t)
 	python := long.Torch(t)
 	const script = "testdata/lowrank.py"
 

@@ -250,6 +250,7 @@ consilium.fit(nn.Linear(2, 1), inputs=["age", "bmi"], outcome="readmitted")
 }
 
 func TestTheBaselinesOfAProgramIgnoreItsCompression(t *testing.T) {
+	long.SkipUnlessLong(t)
 	python := long.Torch(t)
 
 	baselinesWith := func(keys string) string {

@@ -24,8 +24,11 @@ func TestEveryTraitOfATableIsRead(t *testing.T) {
 	t.Parallel()
 
 	s := newTableSearch(t, (*episode).checkReading)
+	takes := long.Some(t, 3)
 	for i, trait := range drawn.Traits() {
-		s.play(uint64(i), []string{trait})
+		if takes() {
+			s.play(uint64(i), []string{trait})
+		}
 	}
 }
 

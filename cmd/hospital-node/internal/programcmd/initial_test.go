@@ -129,6 +129,10 @@ for task in consilium.rounds(model.state_dict().items()):
 		"model[0].weight.data[0] = x[torch.rand(len(x)).argmax()] / 7":                       true,
 		"model[0].weight.data[0] = train[0][0] / 7":                                          true,
 	} {
+		if !long.Run() && !strings.Contains(line, "random_split") && !strings.Contains(line, "train[0]") { // each takes ten launches
+			continue
+		}
+
 		t.Chdir(t.TempDir())
 		require.NoError(t, os.Mkdir("data", 0o700))
 		require.NoError(t, os.WriteFile("data/labs.csv", []byte(labs), 0o600))
