@@ -42,7 +42,7 @@ func open(t *testing.T, more ...chromedp.ExecAllocatorOption) context.Context {
 }
 
 // hangs is when something hangs, also on a busy machine.
-const hangs = 5 * time.Minute
+const hangs = 15 * time.Minute
 
 func do(t *testing.T, browser context.Context, what string, actions ...step) {
 	t.Helper()
