@@ -120,6 +120,7 @@ func (r *reader) follow(line string) (home string) {
 	if line == "kill -9 $chur" {
 		await.Until(r.t, "the training has begun", func() bool { return r.study("bern").TrainingRound >= 4 || r.study("bern").State.Closed() })
 		r.kill("run chur")
+		require.NoError(r.t, os.RemoveAll(r.path("chur", "results"))) // as if it had yet to save its first model
 		return ""
 	}
 	if strings.HasPrefix(line, "sed ") {

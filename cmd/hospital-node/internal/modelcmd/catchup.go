@@ -26,15 +26,18 @@ const (
 // started. It returns at once for any other study, and gives up silently: the caller says which round the model is from.
 func AwaitCatchUp(ctx context.Context, a *cli.App, home string, folder resultdir.Folder) {
 	reports, _ := curve.Read(folder.Path) // whoever reads the model reports a damaged folder
-	if !slices.ContainsFunc(reports, func(r curve.Report) bool { return r.End == curve.Running }) {
-		return
+	if slices.ContainsFunc(reports, func(r curve.Report) bool { return r.End == curve.Running }) {
+		AwaitNode(ctx, a, home, cmp.Or(folder.Study, folder.Base()))
 	}
+}
 
+// AwaitNode is [AwaitCatchUp] for a training that is known to run, even if the node was stopped before it had saved a model.
+func AwaitNode(ctx context.Context, a *cli.App, home, study string) {
 	client := service.NewClient(home)
 	begun := time.Now()
 	announced := false
 	for time.Since(begun) < catchUpTimeout {
-		l, err := client.Look(ctx, cmp.Or(folder.Study, folder.Base()))
+		l, err := client.Look(ctx, study)
 		switch {
 		case errors.Is(err, service.ErrNotRunning) && time.Since(begun) < launchTimeout:
 		case err != nil || !isCatchingUp(l, time.Now()):

@@ -65,10 +65,22 @@ func newStudyResults(a *cli.App) *cobra.Command {
 	return cmd
 }
 
-func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact bool) (*resultsReport, error) {
-	if m, err := catalogue.New(f.Home).Find(name, catalogue.Folder); err == nil { // the node may not answer yet
-		modelcmd.AwaitCatchUp(ctx, a, f.Home, m.Results)
+// awaitStart gives a node that has just been restarted the time to learn how a training has gone on. It may not answer yet, so this
+// reads its home.
+func awaitStart(ctx context.Context, a *cli.App, home, name string) {
+	if known, err := catalogue.Read(home); err == nil {
+		if m, err := known.Find(name, catalogue.Answered); err == nil && m.State == proposal.Running && m.Study.Spec.HasCurve() {
+			modelcmd.AwaitNode(ctx, a, home, m.Hash)
+			return
+		}
 	}
+	if m, err := catalogue.New(home).Find(name, catalogue.Folder); err == nil {
+		modelcmd.AwaitCatchUp(ctx, a, home, m.Results)
+	}
+}
+
+func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact bool) (*resultsReport, error) {
+	awaitStart(ctx, a, f.Home, name)
 
 	client := service.NewClient(f.Home)
 	all, err := client.List(ctx)
