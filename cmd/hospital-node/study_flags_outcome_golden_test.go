@@ -168,7 +168,7 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 			for i, prepare := range []func(string) (*design, string, error){demo, propose, up} {
 				if d, name, err := prepare(exactUnlessPrivate(line)); err == nil {
 					model, _, _ := strings.Cut(d.outcomeCall().Text, ", missing") // the other test has the options
-					model = strings.Replace(model, ", revision = 4", "", 1)
+					model = strings.Replace(model, ", revision = 5", "", 1)
 					fmt.Fprintln(&out, "   ", []string{"demo", "propose", "up"}[i], name, model)
 				}
 			}

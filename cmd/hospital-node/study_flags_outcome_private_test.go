@@ -106,7 +106,7 @@ func TestAPrivateLineKeepsItsMethodBesideABarredHospitalAndNeverPaysTwice(t *tes
 	require.NoError(t, store.AppendSum(f.path("chur"), count, true))
 
 	barred := count.Missing[0].Name
-	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 4)")
+	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 5)")
 	f.repeats = map[string]string{line + "3": revised}
 	f.checkRepeats()
 

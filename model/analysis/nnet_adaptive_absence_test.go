@@ -31,10 +31,7 @@ func TestAdaptiveFiguresDoNotTakeHospitalsToBeEquallyLarge(t *testing.T) {
 	outside := rangelessTables(2, 16000, 1)[0]
 	for _, first := range []int{50, 2000} {
 		tables := unequalTables(first, 1000, 1000, 1000)
-		a := answerWithout(t, adaptiveCalls[2], tables, 15, 99)
-		if mse, _ := squaredError(a.Model, outside); !(math.Abs(float64(a.Glance["mse"])/mse-1) <= 0.12) {
-			t.Errorf("without %d patients it states a squared error of %v, want about %v", first, a.Glance["mse"], mse)
-		}
+		checkStatedShare(t, answerWithout(t, adaptiveCalls[2], tables, 15, 99), outside)
 
 		for _, call := range adaptiveCalls[:2] {
 			got, want := answerWithout(t, call, tables, 15, 99).Glance, answerWithout(t, call, tables, 0, 0).Glance
@@ -58,7 +55,7 @@ func TestAnAdaptiveModelOutlastsItsDominantHospital(t *testing.T) {
 				t.Errorf("%s without it in sums %v has a squared error of %v, want about %v", call, away, got, want)
 			}
 
-			_, isStated := a.Glance["loss"]
+			isStated := a.Glance["loss"]+a.Glance["within"] > 0
 			if missesCheck := away[1] == 99; isStated == missesCheck || strings.Contains(a.Note, "was not measured") != missesCheck {
 				t.Errorf("%s without it in sums %v states %v and %q, want figures only if it was in the check", call, away, a.Glance, a.Note)
 			}

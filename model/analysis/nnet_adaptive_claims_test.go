@@ -54,7 +54,7 @@ func trainForClaims(t *testing.T, seed uint64, sizes []int, unshuffled int) clai
 		r.tables = append(r.tables, rows)
 	}
 
-	r.PrivateNetwork = privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 4)", 3, len(sizes))
+	r.PrivateNetwork = privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 5)", 3, len(sizes))
 	r.known = trainWithNoise(t, r.PrivateNetwork, r.tables, seed, nil)
 	return r
 }
@@ -135,7 +135,7 @@ func TestAPrivateResultStatesItsGuaranteeThresholdsAndOwnFigures(t *testing.T) {
 	}
 
 	report := r.reportAtFirst(t)
-	for _, want := range []string{"(epsilon = 3, delta = 1e-05)", "Ash alone", "cannot tell", "events at Ash", "sensitivity", "95 % interval"} {
+	for _, want := range []string{"(epsilon = 3, delta = 1e-05)", "Ash alone", "Joining has", "events at Ash", "sensitivity", "95 % interval"} {
 		if !strings.Contains(report.Text(), want) {
 			t.Errorf("%q is missing in:\n%s", want, report.Text())
 		}

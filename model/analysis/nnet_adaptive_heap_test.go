@@ -12,7 +12,7 @@ import (
 	"consilium/model/table"
 )
 
-const heapCall = "nnet(died ~ marker + age, adaptive = TRUE, revision = 4)"
+const heapCall = "nnet(died ~ marker + age, adaptive = TRUE, revision = 5)"
 
 // markerTables returns four hospitals with 6,000 patients in all, whose log-odds of death depend on the marker alone.
 func markerTables(marker func(*rand.Rand) float64, logOdds func(marker float64) float64) (tables []*table.Table) {

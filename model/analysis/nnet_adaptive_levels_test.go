@@ -51,7 +51,7 @@ func TestAdaptiveModelsAreRightAboutARareLevel(t *testing.T) {
 	} {
 		tables := []*table.Table{c.draw(random), c.draw(random), c.draw(random), c.draw(random)}
 		answer := func(outcome string) Answer {
-			return adaptiveAnswer(t, "nnet("+outcome+" ~ dialysis + age, adaptive = TRUE, revision = 4)", 3, tables)
+			return adaptiveAnswer(t, "nnet("+outcome+" ~ dialysis + age, adaptive = TRUE, revision = 5)", 3, tables)
 		}
 		expect := func(what string, got, want, tolerance float64) {
 			if !(math.Abs(got-want) <= tolerance) {
@@ -60,9 +60,11 @@ func TestAdaptiveModelsAreRightAboutARareLevel(t *testing.T) {
 		}
 
 		risk := model.Sigmoid(c.baseline + c.effect)
-		explained := c.effect*c.effect*c.share*(1-c.share) + c.ageEffect*c.ageEffect
 		expect("the risk of death", answer("died").Model.Predict(patient)[0], risk, 0.16)
 		expect("the risk of stage I", answer("stage").Model.Probabilities(patient)[0][0], risk, 0.15)
-		expect("the stated R²", float64(answer("cost").Glance["r.squared"]), explained/(1+explained), 0.06)
+
+		cost := answer("cost")
+		expect("the cost", cost.Model.Predict(patient)[0], 20+c.baseline+c.effect, 0.3)
+		checkStatedShare(t, cost, c.draw(random))
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	labCall   = "nnet(died ~ ., adaptive = TRUE, revision = 4)"
+	labCall   = "nnet(died ~ ., adaptive = TRUE, revision = 5)"
 	labInputs = 24
 	labSeeds  = 6
 )

@@ -47,7 +47,7 @@ func TestStoredAdaptiveTrainingsOpenButNeverGoOn(t *testing.T) {
 		if (err != nil) != s.IsRunning || n.Next(s.State) != 0 || n.Next(Known{}) != 0 {
 			t.Errorf("%s has a sum of %d words and the error %v, want no sum, and an error unless it has ended", s.Call, n.Next(s.State), err)
 		}
-		if why := n.questions.Retired(); !strings.Contains(fmt.Sprint(why), "write revision = 4") {
+		if why := n.questions.Retired(); !strings.Contains(fmt.Sprint(why), "write revision = 5") {
 			t.Errorf("%s is retired because of %v, want its replacement", s.Call, why)
 		}
 	}

@@ -37,7 +37,7 @@ cost = { range = [-4294967296, 4294967296] }
 
 var rangeless, _ = table.ParseDictionary([]byte(rangelessText))
 
-const adaptiveInputs = " ~ age + marker + smoker + dialysis, adaptive = TRUE, revision = 4"
+const adaptiveInputs = " ~ age + marker + smoker + dialysis, adaptive = TRUE, revision = 5"
 
 // adaptiveCalls have each kind of sum. Those of smoker alone skip the sums of the scales and of the shapes.
 var adaptiveCalls = []string{
@@ -46,8 +46,8 @@ var adaptiveCalls = []string{
 	"nnet(cost" + adaptiveInputs + ")",
 	"nnet(died" + adaptiveInputs + ", hidden = 8)",
 	"nnet(cost" + adaptiveInputs + ", hidden = 8)",
-	"nnet(died ~ smoker, adaptive = TRUE, revision = 4)",
-	"nnet(died ~ smoker, adaptive = TRUE, revision = 4, hidden = 8)",
+	"nnet(died ~ smoker, adaptive = TRUE, revision = 5)",
+	"nnet(died ~ smoker, adaptive = TRUE, revision = 5, hidden = 8)",
 	"nnet(stage" + adaptiveInputs + ", hidden = 8)",
 }
 
@@ -173,6 +173,12 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 	const hospitals, epsilon = 4, 8.0
 	seed := long.Seed(t)
 	tables := bentTables(1, 800)
+	for _, rows := range tables[1:] { // with several rows for a patient, classes have the last sum too
+		rows.Repeats = true
+		for row := range rows.Rows / 2 {
+			rows.Subjects[row] = rows.Subjects[row-row%2]
+		}
+	}
 	own := tables[0].Select(func(row int) bool { return row < 12 })
 
 	for _, call := range adaptiveCalls {
@@ -257,7 +263,7 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 
 // TestAdaptiveSharesAddUpToTheCharge takes every number once, which is the most that a node's mark of its steps lets peers have.
 func TestAdaptiveSharesAddUpToTheCharge(t *testing.T) {
-	for i, want := range []struct{ sums, preparing int }{{32, 9}, {32, 9}, {33, 9}, {34, 11}, {35, 11}} {
+	for i, want := range []struct{ sums, preparing int }{{33, 9}, {33, 9}, {33, 9}, {35, 11}, {35, 11}} {
 		n := privateNetwork(t, rangeless, adaptiveCalls[i], 3, 4)
 		total, preparing := 0.0, 0
 		for number := -10; number < 1000; number++ {
@@ -301,7 +307,7 @@ died = { levels = ["no", "yes"] }`))
 		}
 		without, with := read(export), read(export+"100,5000,never,yes\n")
 
-		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 4, hidden = 8)", 8, 4)
+		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 5, hidden = 8)", 8, 4)
 		trainWithNoise(t, n, slices.Repeat([]*table.Table{without}, 4), 1, func(known Known, _ [32]byte) {
 			f, err := n.training.Adaptive.Load(n.state(known))
 			require.NoError(t, err)
@@ -361,9 +367,7 @@ func TestAdaptiveModelsPredictWithoutRanges(t *testing.T) {
 		if removed := 1 - ofModel/ofMean; !(removed >= least) {
 			t.Errorf("%s removes %.3f of the squared error, want at least %v", adaptiveCalls[i], removed, least)
 		}
-		if mse, stated := a.Glance["mse"]; stated && !(math.Abs(float64(mse)/ofModel-1) <= 0.3) {
-			t.Errorf("%s states a squared error of %v, want about %v", adaptiveCalls[i], mse, ofModel)
-		}
+		checkStatedShare(t, a, outside)
 		const want = "Inputs: age, marker (a missing value has its own weight), " +
 			"smoker (4 levels, of which pipe is too rare for a weight of its own). Too rare for this noise: dialysis."
 		if !strings.Contains(a.Note, want) || a.Rows.Told() != 2000 {
@@ -460,9 +464,7 @@ func TestTheChosenUnitsSurviveTheModelFile(t *testing.T) {
 		if !(ofNetwork <= 0.85*ofRegression) || m.Network.Activation != "relu" {
 			t.Errorf("%s: the network's squared error is %v, want well below the regression's %v", outcome, ofNetwork, ofRegression)
 		}
-		if mse, stated := a.Glance["mse"]; stated && !(math.Abs(float64(mse)/ofNetwork-1) <= 0.2) {
-			t.Errorf("the stated squared error is %v, want about %v", mse, ofNetwork)
-		}
+		checkStatedShare(t, a, outside)
 		for _, want := range []string{"Curves: age", "age with marker", "(epsilon = 3, delta = 1e-05)"} {
 			if !strings.Contains(a.Note, want) {
 				t.Errorf("%s: the note %q lacks %q", outcome, a.Note, want)
@@ -476,8 +478,8 @@ func TestAdaptiveRefusesWhatItCannotHonour(t *testing.T) {
 		"nnet(died ~ age, adaptive = TRUE, rounds = 5)":                     "leave out rounds",
 		"nnet(died ~ age, adaptive = TRUE, test = 0.2)":                     "leave out test",
 		"nnet(died ~ age, revision = 2)":                                    "revision is for adaptive",
-		"nnet(died ~ age, adaptive = TRUE, revision = 5)":                   "from 1 to 4",
-		"nnet(died ~ age, adaptive = TRUE, revision = 4, hidden = c(4, 2))": "one hidden layer",
+		"nnet(died ~ age, adaptive = TRUE, revision = 6)":                   "from 1 to 5",
+		"nnet(died ~ age, adaptive = TRUE, revision = 5, hidden = c(4, 2))": "one hidden layer",
 		"nnet(died ~ age*smoker, adaptive = TRUE)":                          "plain variables",
 		"nnet(died ~ I(age + marker), adaptive = TRUE)":                     "plain variables",
 	} {
@@ -498,13 +500,13 @@ func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
 		require.NoError(t, err)
 		digest.Write(state)
 	}
-	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "1ae0fd6dfb2dcaee"; got != want {
+	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "9f8d9cde1270d04b"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 }
 
 func TestAnAdaptiveCurveEndsWithItsEstimates(t *testing.T) {
-	for call, second := range map[string]string{adaptiveCalls[0]: "accuracy", adaptiveCalls[2]: "mse", adaptiveCalls[3]: "accuracy"} {
+	for call, second := range map[string]string{adaptiveCalls[0]: "accuracy", adaptiveCalls[3]: "accuracy"} {
 		n := privateNetwork(t, rangeless, call, 3, 4)
 		known := trainWithNoise(t, n, rangelessTables(1, 600, 1), 1, nil)
 		glance := n.questions.Answer(known)[0].Glance

@@ -48,8 +48,22 @@ func (t Together) TrainAlone(ctx context.Context, rows *table.Table) Known {
 	return t.With(Known{}, 0, Known(state))
 }
 
+// EvaluateInTheClear fits the first question's network, which has adaptive = TRUE, to some tables without noise. It evaluates that on all
+// their patients, each as if left out, and on those of other tables. It returns the zero value if the fit fails, or ctx ends.
+func (t Together) EvaluateInTheClear(ctx context.Context, learned, others []*table.Table) curve.Point {
+	point, _ := t[0].network().EvaluateInTheClear(ctx, t[0].usableOfEach(learned), t[0].usableOfEach(others))
+	return point
+}
+
+func (q *Question) usableOfEach(tables []*table.Table) (usable []*table.Table) {
+	for _, rows := range tables {
+		usable = append(usable, q.usable(rows))
+	}
+	return usable
+}
+
 // ScoreAlone trains the first network that classifies or has adaptive = TRUE on this hospital's patients alone. It evaluates that on the
-// hospital's test patients, or by cross-validation. It reports false if there is no such network, or its training fails.
+// hospital's test patients, or on all as if left out. It reports false if there is no such network, or its training fails.
 func (t Together) ScoreAlone(ctx context.Context, rows *table.Table) (scored curve.Scored, ok bool) {
 	if i := slices.IndexFunc(t, (*Question).hasBaseline); i >= 0 {
 		scored = t[i].network().ScoreAlone(ctx, t[i].usable(rows))

@@ -130,7 +130,7 @@ func TestACacheEndsWithItsTraining(t *testing.T) {
 	runtime.KeepAlive(tables)
 }
 
-func TestEvaluateChosenRepeatsTheBestRound(t *testing.T) {
+func TestEvaluatePooledRepeatsTheBestRound(t *testing.T) {
 	tables := invented()
 	all := carrying(t, `nnet(died ~ age + sex, hidden = 4, rounds = 30, rate = 2, best = "loss")`)
 	byRound := map[int]curve.Point{}
@@ -141,7 +141,9 @@ func TestEvaluateChosenRepeatsTheBestRound(t *testing.T) {
 	})
 
 	best := all.Trainings(known)[0].BestRound
-	if got := all.EvaluateChosen(known, tables[0])[0]; best == 30 || !reflect.DeepEqual(got, byRound[best]) {
+	got := all.EvaluatePooled(known, tables[0])[0]
+	delete(got.Metrics, "auc") // which no round has
+	if want := byRound[best]; best == 30 || got.Round != best || got.Tested != want.Tested || !reflect.DeepEqual(got.Metrics, want.Metrics) {
 		t.Errorf("the chosen model has %+v, and round %d of 30 had %+v", got, best, byRound[best])
 	}
 }

@@ -115,7 +115,7 @@ func TestCarriedLBFGSAwaitsASmallAtypicalHospital(t *testing.T) {
 			if note := all.Answer(known)[0].Note; strings.Contains(note, "away for too long") {
 				t.Errorf("%q: every hospital has returned, but: %s", hidden, note)
 			}
-			return all.EvaluateChosen(known, tables[3])[0].Metrics["loss"]
+			return all.EvaluatePooled(known, tables[3])[0].Metrics["loss"]
 		}
 
 		want := lossAtFourth(nobodyAway)

@@ -7,7 +7,6 @@ import (
 	"consilium/model/analysis/internal/dp"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/nnet"
-	"consilium/model/curve"
 	"consilium/model/privacy"
 	"consilium/model/table"
 )
@@ -125,19 +124,7 @@ func (n *PrivateNetwork) Take(known Known, sum []int64) (Known, error) {
 
 // Cost says what the privacy has cost against the same training without it. It needs all tables, so it is for rehearsals.
 func (n *PrivateNetwork) Cost(known Known, tables []*table.Table) string {
-	return n.training.Cost(n.state(known), n.usable(tables))
-}
-
-// EvaluateLearned scores a finished model with adaptive = TRUE on some of the patients from whom it has learned, each as if left out.
-func (n *PrivateNetwork) EvaluateLearned(known Known, tables []*table.Table) (curve.Point, bool) {
-	return n.training.EvaluateAdaptive(n.state(known), n.usable(tables), true)
-}
-
-func (n *PrivateNetwork) usable(tables []*table.Table) (usable []*table.Table) {
-	for _, rows := range tables {
-		usable = append(usable, n.questions[0].usable(rows))
-	}
-	return usable
+	return n.training.Cost(n.state(known), n.questions[0].usableOfEach(tables))
 }
 
 func (n *PrivateNetwork) state(known Known) engine.State {

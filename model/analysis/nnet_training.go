@@ -135,19 +135,9 @@ func (t Together) EvaluateHere(known Known, rows *table.Table) map[int]curve.Poi
 	return all
 }
 
-// EvaluateChosen is EvaluateHere for the model that each network has chosen so far: see [Training.BestRound].
-func (t Together) EvaluateChosen(known Known, rows *table.Table) map[int]curve.Point {
-	parts := t.parts(known)
-	for i, own := range parts {
-		if n := t[i].given(own).network(); n != nil {
-			parts[i] = n.AtChosen(own)
-		}
-	}
-	return t.EvaluateHere(t.joined(known, parts), rows)
-}
-
-// EvaluatePooled is EvaluateChosen for a person who holds all tables, over the test patients of them all. The metrics include the exact
-// "auc" of a binary outcome, and "r.squared" of a number.
+// EvaluatePooled evaluates the model that each network has chosen so far, for a person who holds all tables. It takes the test patients
+// of them all, or with adaptive = TRUE each patient as if left out. The metrics include the exact "auc" of a binary outcome, and
+// "r.squared" of a number.
 func (t Together) EvaluatePooled(known Known, tables ...*table.Table) map[int]curve.Point {
 	all := map[int]curve.Point{}
 	for i, own := range t.parts(known) {

@@ -39,7 +39,7 @@ func newBudgetedFederation(t *testing.T) *federation {
 func (f *federation) trainPrivately(name string) {
 	f.t.Helper()
 	text := fmt.Sprintf("name = %q\ndictionary = 'd.toml'\ntick = '20ms'\n[privacy]\nepsilon = 3\n[analysis]\n"+
-		"Q = 'nnet(old ~ age, adaptive = TRUE, revision = 4)'\n", name)
+		"Q = 'nnet(old ~ age, adaptive = TRUE, revision = 5)'\n", name)
 	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
 	_, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{Files: files})
 	require.NoError(f.t, err)

@@ -2,7 +2,6 @@ package adaptive
 
 import (
 	"math"
-	"slices"
 
 	"consilium/model/analysis/internal/num"
 	"consilium/model/cholesky"
@@ -27,41 +26,45 @@ const (
 
 // Ranking reports false if the check has not measured the model, or has kept no histogram.
 func (f Fit) Ranking() (Ranking, bool) {
-	isAbsurd := func(x float64) bool { return math.Abs(x) > maxPatients }
-	if len(f.histogram) != histogramLength+3 || slices.ContainsFunc(f.histogram, isAbsurd) || !f.isAfter(checkStage) || f.Classes != 2 {
-		return Ranking{}, false
-	}
-	r := revealed{values: slices.Clone(f.histogram[:histogramLength]), noise: f.histogram[histogramLength]}
-	sd, reach := f.histogram[histogramLength+1], f.histogram[histogramLength+2]
-	if min(r.noise, sd, f.Quality.AUC) <= 0 || f.Quality.AUC > 1 || isAbsurd(f.Quality.Slope) {
+	h, isStored := f.storedHistogram()
+	if !isStored || !f.isAfter(checkStage) || f.Classes != 2 || f.Quality.AUC <= 0 || f.Quality.AUC > 1 {
 		return Ranking{}, false
 	}
 
-	events, others := countClass(r, 1), countClass(r, 0)
-	h := newScoreHistogram(r, min(events+others, f.Patients()), sd, foldTails(r, reach))
 	risks := h.risks(f.weights[0], f.Quality.Slope)
-	found := Ranking{AUC: curve.NoisyAUC(f.Quality.AUC, events, others, r.noise)}
+	found := Ranking{AUC: curve.NoisyAUC(f.Quality.AUC, h.classes[1], h.classes[0], h.noise)}
 
-	for _, run := range h.join(risks, func(p, e float64) float64 { return min(e, p-e) / calibrationSignal }) {
-		observed := max(0, num.Sum(h.events[run.from:run.to]))
-		patients := max(1, observed+max(0, num.Sum(h.others[run.from:run.to])))
-		found.Calibration = append(found.Calibration, run.group(patients, observed))
+	var patients, rates []float64
+	runs := h.join(risks, func(p, e float64) float64 { return min(e, p-e) / calibrationSignal })
+	for i, run := range runs {
+		events := max(0, num.Sum(h.events[run.from:run.to]))
+		patients = append(patients, max(1, events+max(0, num.Sum(h.others[run.from:run.to]))))
+		rates = append(rates, events/patients[i])
+	}
+	if f.IsShifted() { // the histogram counts each patient once, whereas the last sum has measured the rate of the rows
+		rates = withMean(rates, patients, f.Quality.Observed)
+	}
+	for i, run := range runs {
+		found.Calibration = append(found.Calibration, run.group(patients[i], patients[i]*rates[i]))
 	}
 
 	var groups []curve.Group
 	var borders []float64
 	for _, run := range h.join(risks, func(p, _ float64) float64 { return p / cutoffSignal }) {
 		groups = append(groups, run.group(run.patients, run.events))
-		borders = append(borders, f.weights[0]+f.Quality.Slope*sd*((float64(run.to)-0.5)*binWidth-outermostBin))
+		borders = append(borders, f.weights[0]+f.Quality.Slope*h.sd*((float64(run.to)-0.5)*binWidth-outermostBin))
 	}
 	found.Cutoffs = curve.Cutoffs(groups, borders)
 	return found, true
 }
 
-// countClass returns the noisy number of a class's patients in the sum of checkBinary, before its tails are folded.
-func countClass(r revealed, class int) float64 {
-	inTails := r.values[tailIndex(class, 0)] + r.values[tailIndex(class, scoreBins-1)]
-	return max(num.Sum(r.values[class*scoreBins:][:scoreBins])+inTails, 3*r.noise, 1)
+// withMean multiplies the odds of some groups' rates by the factor that gives all their patients a mean rate.
+func withMean(rates, patients []float64, mean float64) []float64 {
+	groups := scoreHistogram{patients: patients}
+	for _, rate := range rates {
+		groups.scores = append(groups.scores, logit(max(minRisk, min(1-minRisk, rate))))
+	}
+	return groups.risks(groups.interceptFor(max(minRisk, min(1-minRisk, mean)), 1), 1)
 }
 
 // binRun is a run of neighbouring bins, with the patients and the events that the model expects in them.

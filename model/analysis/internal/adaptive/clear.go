@@ -14,17 +14,19 @@ import (
 // clearRho stands for the budget of a fit without noise. The method sets its thresholds and its penalty by the noise, and divides by it.
 const clearRho = 1e4
 
-// FitInTheClear takes all sums over one table, with their clipping but without noise. It reports false if ctx has ended.
-func (p Problem) FitInTheClear(ctx context.Context, t *table.Table) (Fit, bool) {
-	f := Fit{Problem: p, Number: 1}
+// FitInTheClear takes all sums over some tables, with their clipping but without noise. It reports false if ctx has ended.
+func (p Problem) FitInTheClear(ctx context.Context, tables ...*table.Table) (Fit, bool) {
+	f := Fit{Problem: p, Number: 1, isClear: true}
 	for !f.Done() && ctx.Err() == nil {
 		sum := f.Next()
 		total := make([]float64, sum.Length)
-		sum.EachPatient(t, func(vector []float64) {
-			if length := norm(vector); length <= math.MaxFloat64 {
-				floats.AddScaled(total, 1/max(1, length), vector)
-			}
-		})
+		for _, t := range tables {
+			sum.EachPatient(t, func(vector []float64) {
+				if length := norm(vector); length <= math.MaxFloat64 {
+					floats.AddScaled(total, 1/max(1, length), vector)
+				}
+			})
+		}
 		f = sum.Learn(total, 1/math.Sqrt(2*clearRho*p.Share(f.Number)), 1)
 	}
 	return f, f.Done()

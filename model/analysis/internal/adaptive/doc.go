@@ -4,7 +4,7 @@
 //
 //	stage      sums  % of ρ    gives
 //	count      1     1         the patients of each class
-//	survey     1     10        common levels and gaps, and each number's order of magnitude (Karwa and Vadhan 2017)
+//	survey     1     10        common levels, gaps and repeated patients, and each number's magnitude (Karwa and Vadhan 2017)
 //	scales     4     7         centres and spreads, in shrinking windows as in CoinPress (Biswas et al. 2020)
 //	relevance  1     12        each feature's width, which is its part of the clipped norm
 //	partners   1     3         more width for the features that go with the leading ones
@@ -13,7 +13,7 @@
 //	moments    1     4         a whitening of the features, with a ridge as in AdaSSP (Wang 2018)
 //	gradient   22    the rest  the weights, by Nesterov's steps
 //	check      1     7         their calibration, and the model's quality
-//	mean       1     3         for a number: what clipping has taken from its mean
+//	mean       1     3         where needed: what the mean prediction lacks of the mean over the rows
 //
 // Neighbouring tables differ by one added or removed patient. Patients enter only through [Sum.EachPatient], whose vectors each depend
 // on one patient's rows and on the state. The caller clips them to a norm of 1, and adds the Gaussian noise for [Problem.Share] of the

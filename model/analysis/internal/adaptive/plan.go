@@ -40,9 +40,9 @@ func (p Problem) sumsOf(s stage) int {
 		return scalesSums
 	case s == gradientStage:
 		return Steps
-	case p.IsRetired && (s >= relevanceStage && s <= centresStage || s == meanStage):
+	case p.IsPlain() && (s >= relevanceStage && s <= centresStage || s == meanStage):
 		return 0
-	case (s == shapesStage || s == centresStage) && p.Curves == 0, s == meanStage && !p.isLinear():
+	case (s == shapesStage || s == centresStage) && p.Curves == 0, s == meanStage && !p.isLinear() && !p.weighsRows():
 		return 0
 	}
 	return 1

@@ -31,10 +31,14 @@ const (
 
 func (f *Fit) scalars() []*float64 {
 	q := &f.Quality
-	return []*float64{
+	scalars := []*float64{
 		&f.hospitals, &f.MinPatients, &f.ridge, &f.usualNorm, &f.noiseRatio,
-		&q.Slope, &q.Loss, &q.Accuracy, &q.AUC, &q.Expected, &q.Observed, &q.RSquared,
+		&q.Slope, &q.Loss, &q.Accuracy, &q.AUC, &q.Expected, &q.Observed,
 	}
+	if !f.weighsRows() {
+		return append(scalars, &q.RSquared)
+	}
+	return append(scalars, &q.Hits, &q.ConstantHits, &f.hitsByShift, &f.furtherRows, &f.attending, &f.steadySums, &f.shift)
 }
 
 func (f *Fit) vectors() map[string]*[]float64 {
@@ -104,7 +108,7 @@ func (p Problem) Load(state engine.State) (Fit, error) {
 	if !isKnown || !f.loadNumbers(state[keyNumbers]) || !f.loadLevels(state[keyLevels]) || !f.loadShapes(state[keyShapes]) {
 		return Fit{}, ErrState
 	}
-	if p.IsRetired {
+	if p.IsPlain() {
 		f.widths = slices.Repeat([]float64{1}, f.Features())
 		f.relevance = f.widths
 	}
@@ -177,13 +181,13 @@ func (f Fit) isComplete() bool {
 	switch {
 	case f.Number <= 1, len(f.classes) != f.Classes, slices.Min(f.classes) <= 0, f.hospitals < 1:
 		return false
-	case slices.Max(f.classes) > maxPatients, f.MinPatients < 0, f.MinPatients > maxPatients:
+	case slices.Max(f.classes) > maxPatients, f.MinPatients < 0, f.MinPatients > maxPatients, f.furtherRows < 0, f.furtherRows > maxFurtherRows:
 		return false
 	case f.Refusal != NotRefused:
 		return true
 	case f.isAfter(surveyStage) && (hasOutcome != f.isLinear() || f.Features() == 0):
 		return false
-	case f.stage() == scalesStage && !f.IsRetired:
+	case f.stage() == scalesStage && !f.IsPlain():
 		return f.numbers != nil && len(f.windows) == (f.Number-f.first(scalesStage))*len(f.numbers)*windowFields
 	case f.isAfter(relevanceStage) && (len(f.widths) != f.Features() || len(f.relevance) != f.Features() || slices.Min(f.relevance) < 0):
 		return false
@@ -195,6 +199,11 @@ func (f Fit) isComplete() bool {
 		return false
 	case f.isAfter(momentsStage) && (len(f.iterate) != size || len(f.velocity) != size || len(f.average) != size):
 		return false
+	case f.isAfter(checkStage) && len(f.weights) != size:
+		return false
+	case f.stage() == meanStage:
+		_, hasHistogram := f.storedHistogram()
+		return f.needsMean() && (hasHistogram || f.Classes != 2)
 	}
-	return !f.isAfter(checkStage) || len(f.weights) == size
+	return true
 }

@@ -16,13 +16,13 @@ import (
 // With adaptive = TRUE a private network needs no ranges and holds nobody back. Package adaptive fits it from beginning to end.
 
 // Revision is that of the current method. Calls with an earlier one, or with none, are retired: see stored_adaptive.go.
-const Revision = 4
+const Revision = adaptive.Revision
 
 // readAdaptive reads the options adaptive and revision, after all others.
 func (n *Network) readAdaptive(c rcall.Call) error {
 	o := rcall.Options{Call: c, Example: nnetExample}
 	isAdaptive := o.Flag("adaptive")
-	isRetired := o.Number("revision", 1, 1, Revision, 1) < Revision
+	revision := int(o.Number("revision", 1, 1, Revision, 1))
 	if o.Has("revision") && !isAdaptive {
 		o.Fail(c.Expr, "revision is for adaptive = TRUE: leave it out")
 	}
@@ -30,6 +30,7 @@ func (n *Network) readAdaptive(c rcall.Call) error {
 		return o.Err
 	}
 
+	problem := adaptive.Problem{Outcome: n.Outcome, Classes: max(1, n.countedClasses()), Revision: revision}
 	tuning := slices.IndexFunc(optionNames, func(name string) bool {
 		return o.Has(name) && !slices.Contains([]string{"adaptive", "revision", "hidden", "seed"}, name)
 	})
@@ -40,13 +41,13 @@ func (n *Network) readAdaptive(c rcall.Call) error {
 		return c.Errorf("adaptive = TRUE chooses its own steps and holds nobody back: leave out %s, or adaptive", optionNames[tuning])
 	case n.Rule.Metric != "":
 		return c.Errorf("adaptive = TRUE has no test patients for the study's best and patience: leave them out, or adaptive")
-	case len(n.shape.Hidden) > 1 && !isRetired:
+	case len(n.shape.Hidden) > 1 && !problem.IsPlain():
 		return c.Errorf("adaptive = TRUE chooses the units of one hidden layer: write hidden = 8, or leave adaptive out")
 	case !n.hasPlainInputs(c):
 		return c.Errorf("adaptive = TRUE takes an intercept and plain variables: define other terms in the dictionary, or leave adaptive out")
 	}
 
-	n.Adaptive = &adaptive.Problem{Outcome: n.Outcome, Classes: max(1, n.countedClasses()), IsRetired: isRetired}
+	n.Adaptive = &problem
 	for _, name := range n.Inputs() {
 		n.Adaptive.Inputs = append(n.Adaptive.Inputs, c.Dictionary.Find(name))
 	}
@@ -54,9 +55,10 @@ func (n *Network) readAdaptive(c rcall.Call) error {
 	if !n.isLayered() {
 		n.Rounds = adaptive.Steps
 	}
-	if isRetired {
+	if revision < Revision {
 		n.Retired = errRetiredRevision
-	} else if n.shape.Hidden != nil {
+	}
+	if n.shape.Hidden != nil && !n.isLayered() {
 		n.Adaptive.Curves = n.shape.Hidden[0]
 	}
 	return nil

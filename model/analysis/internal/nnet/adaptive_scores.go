@@ -1,7 +1,6 @@
 package nnet
 
 import (
-	"cmp"
 	"context"
 	"math"
 	"slices"
@@ -9,61 +8,98 @@ import (
 	"gonum.org/v1/gonum/blas/blas64"
 	"gonum.org/v1/gonum/floats"
 
-	"consilium/model"
 	"consilium/model/analysis/internal/adaptive"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/curve"
-	"consilium/model/neural"
 	"consilium/model/table"
 )
 
-// A network with adaptive = TRUE holds nobody back. So whoever has some of its patients scores each as if left out: by taking that
-// patient's influence out of the joint model, and by cross-validation for a model of their own. None of this is summed or sent.
+// A network with adaptive = TRUE holds nobody back. So whoever has some of its patients scores each as if left out, by taking that
+// patient's influence out of the model. A model that is fitted in the clear is scored in the same way. None of this is summed or sent.
 
-const folds = 5
-
-// EvaluateAdaptive is EvaluatePooled for adaptive = TRUE, on all rows of the tables. If the model has learned from them, it must be
-// finished, and each patient's own influence is taken out of that patient's score.
-func (n Network) EvaluateAdaptive(state engine.State, usable []*table.Table, hasLearned bool) (curve.Point, bool) {
-	all, point := n.scoreAdaptive(state, usable, hasLearned)
-	if point.Tested == 0 {
-		return curve.Point{}, false
-	}
-	return n.describePooled(point.Round, point.Metrics, all)
+// adaptiveScored has a model's scores of some rows, and their metrics. The zero value stands for no model, or no rows.
+type adaptiveScored struct {
+	scored
+	point curve.Point
 }
 
-// scoreAdaptive returns the scores for EvaluateAdaptive, and their metrics. It returns zero values without a model or without rows.
-func (n Network) scoreAdaptive(state engine.State, usable []*table.Table, hasLearned bool) (all scored, _ curve.Point) {
-	f, _ := n.loadFit(state) // its error is a refusal
-	if n.adaptiveRefusal(state) != "" || hasLearned && !f.Done() {
-		return scored{}, curve.Point{}
+// EvaluateInTheClear fits the model to some tables without noise, and is then EvaluatePooled on these and on others.
+func (n Network) EvaluateInTheClear(ctx context.Context, learned, others []*table.Table) (curve.Point, bool) {
+	return n.describeAdaptive(n.scoreInTheClear(ctx, learned, others))
+}
+
+func (n Network) describeAdaptive(s adaptiveScored) (curve.Point, bool) {
+	if s.point.Tested == 0 {
+		return curve.Point{}, false
 	}
+	pooled, isTested := n.describePooled(s.point.Round, s.point.Metrics, s.scored)
+	pooled.Examples = s.point.Examples
+	return pooled, isTested
+}
+
+// scoreAdaptive scores the latest model of a study on the tables from which it learns.
+func (n Network) scoreAdaptive(state engine.State, learned []*table.Table) adaptiveScored {
+	if n.adaptiveRefusal(state) != "" {
+		return adaptiveScored{}
+	}
+	f, _ := n.loadFit(state) // its error is a refusal
+
+	s := n.scoreFit(state, f, learned, nil)
+	s.point.Round = int(state.Scalar(keyRound)) - 1
+	return s
+}
+
+// scoreInTheClear returns the zero value if ctx ends, or if the tables are too small for a model of a number.
+func (n Network) scoreInTheClear(ctx context.Context, learned, others []*table.Table) adaptiveScored {
+	if n.Retired != nil || !slices.ContainsFunc(learned, func(rows *table.Table) bool { return rows.Rows > 0 }) {
+		return adaptiveScored{}
+	}
+	f, isDone := n.Adaptive.FitInTheClear(ctx, learned...)
+	if !isDone || f.Refusal != adaptive.NotRefused && n.Linear {
+		return adaptiveScored{}
+	}
+	return n.scoreFit(nil, f, learned, others)
+}
+
+// scoreFit scores the rows from which a fit has learned, and then others. A classifier that is refused, as for lack of any event, knows
+// only the count of its classes.
+func (n Network) scoreFit(state engine.State, f adaptive.Fit, learned, others []*table.Table) (s adaptiveScored) {
 	unit := 1.0 // of the network's scores
 	if n.Linear {
 		_, unit = f.OutcomeScale()
 	}
 
 	var predicted []float64
-	all.evaluation = make([]float64, evalLength)
-	for _, rows := range usable {
-		scores := n.adaptiveScores(state, f, rows)
+	examples := 0
+	s.evaluation = make([]float64, evalLength)
+	for i, rows := range slices.Concat(learned, others) {
+		hasLearned, isConstant := i < len(learned), f.Refusal != adaptive.NotRefused
+		scores := f.ConstantScores(rows.Rows)
+		if !isConstant {
+			scores = n.adaptiveScores(state, f, rows)
+		}
 		predicted = append(predicted, scores.Data...)
+
 		if hasLearned {
+			examples += rows.Rows
+		}
+		if hasLearned && !isConstant {
 			floats.AddScaled(scores.Data, unit, slices.Concat(f.OwnInfluence(rows)...))
 		}
-		all.add(n.evaluated(scores, rows))
+		s.add(n.evaluated(scores, rows))
 	}
-	if len(all.outcomes) == 0 {
-		return scored{}, curve.Point{}
+	if len(s.outcomes) == 0 {
+		return adaptiveScored{}
 	}
 
+	s.point = n.describeScored(s.scored)
+	s.point.Examples = examples
 	if n.isBinary() {
-		keepTies(all.scores, predicted)
+		keepTies(s.scores, predicted)
+	} else if n.Linear { // its unit is the spread that a model has learned, so two models' losses do not compare
+		delete(s.point.Metrics, metricLoss)
 	}
-	point := n.describeScored(all)
-	point.Round = int(state.Scalar(keyRound)) - 1
-	point.Metrics[metricLoss] /= unit * unit // the loss of a number has the unit of its spread
-	return all, point
+	return s
 }
 
 // adaptiveScores returns the outputs of a fit's model for some rows.
@@ -104,59 +140,10 @@ func keepTies(scores, predicted []float64) {
 	}
 }
 
-// crossValidate scores each of a hospital's rows by the same method without noise, fitted to the folds that lack its patient. It returns
-// zero values if ctx ends, or if the table is too small for a model of a number.
-func (n Network) crossValidate(ctx context.Context, usable *table.Table) (scored, curve.Point) {
-	if usable.Rows == 0 || n.Retired != nil {
-		return scored{}, curve.Point{}
-	}
-
-	fold := n.assignFolds(usable)
-	all := model.NewMatrix(usable.Rows, max(1, len(n.classes())))
-	for k := range slices.Max(fold) + 1 {
-		f, isDone := n.Adaptive.FitInTheClear(ctx, usable.Select(func(row int) bool { return fold[row] != k }))
-		isRefused := f.Refusal != adaptive.NotRefused // as when the other folds have no event
-		if !isDone || isRefused && n.Linear {
-			return scored{}, curve.Point{}
-		}
-
-		test := usable.Select(func(row int) bool { return fold[row] == k })
-		scores := f.ConstantScores(test.Rows).Data
-		if !isRefused {
-			scores = n.adaptiveScores(nil, f, test).Data
-		}
-		for row := range usable.Rows {
-			if fold[row] == k {
-				scores = scores[copy(neural.Row(all, row), scores):]
-			}
-		}
-	}
-
-	s := n.evaluated(all, usable)
-	point := n.describeScored(s)
-	if n.Linear { // its unit is the spread that a model has learned
-		delete(point.Metrics, metricLoss)
-	}
-	return s, point
-}
-
-// assignFolds returns the fold of each row. It deals the patients in the order of their first outcomes, so that the folds are alike.
-func (n Network) assignFolds(usable *table.Table) []int {
-	outcomes := usable.Columns[n.Outcome.Name]
-	patients := engine.RowsByPatient(usable)
-	slices.SortStableFunc(patients, func(a, b []int) int { return cmp.Compare(outcomes[a[0]], outcomes[b[0]]) })
-
-	fold := make([]int, usable.Rows)
-	for i, rows := range patients {
-		for _, row := range rows {
-			fold[row] = i % folds
-		}
-	}
-	return fold
-}
-
 // forComparison completes the scores of all usable rows for [curve.Compare].
-func (n Network) forComparison(s scored, point curve.Point, usable *table.Table) curve.Scored {
+func (n Network) forComparison(s adaptiveScored, usable *table.Table) curve.Scored {
+	point := s.point
+	point.Examples = 0 // in a hospital's own curve they are those of a round
 	if point.Tested == 0 || !n.isBinary() {
 		return curve.Scored{Point: point}
 	}

@@ -88,8 +88,7 @@ func (n Network) TrainAlone(ctx context.Context, usable *table.Table) (best engi
 // ScoreAlone trains on one hospital's patients, and returns ScoreChosen of that network.
 func (n Network) ScoreAlone(ctx context.Context, usable *table.Table) curve.Scored {
 	if n.Adaptive != nil {
-		s, point := n.crossValidate(ctx, usable)
-		return n.forComparison(s, point, usable)
+		return n.forComparison(n.scoreInTheClear(ctx, []*table.Table{usable}, nil), usable)
 	}
 	return n.Baseline().ScoreChosen(n.TrainAlone(ctx, usable), usable)
 }
@@ -98,8 +97,7 @@ func (n Network) ScoreAlone(ctx context.Context, usable *table.Table) curve.Scor
 // zero value without either.
 func (n Network) ScoreChosen(state engine.State, usable *table.Table) curve.Scored {
 	if n.Adaptive != nil {
-		s, point := n.scoreAdaptive(state, []*table.Table{usable}, true)
-		return n.forComparison(s, point, usable)
+		return n.forComparison(n.scoreAdaptive(state, []*table.Table{usable}), usable)
 	}
 
 	point, _ := n.EvaluateHere(n.AtChosen(state), usable)

@@ -10,14 +10,14 @@ import (
 	"consilium/model/privacy"
 )
 
-// This file reads the private networks of releases 0.12.0 to 0.17.0, which have revisions 1 to 3. With hidden layers they took only their
-// features from package adaptive, were trained by DP-SGD, and ended with a sum of their metrics.
+// This file reads the private networks of releases 0.12.0 to 0.18.0, which have revisions 1 to 4. Up to revision 3, those with hidden
+// layers took only their features from package adaptive, were trained by DP-SGD, and ended with a sum of their metrics.
 
 var errRetiredRevision = fmt.Errorf("nnet no longer trains with adaptive = TRUE below revision %d: write revision = %[1]d, as --outcome "+
-	"now does, which predicts better at the same cost", Revision)
+	"now does, which gives truer risks at the same cost", Revision)
 
 // isLayered reports whether the network is such a one with hidden layers.
-func (n Network) isLayered() bool { return n.Adaptive.IsRetired && n.shape.Hidden != nil }
+func (n Network) isLayered() bool { return n.Adaptive.IsPlain() && n.shape.Hidden != nil }
 
 // calibrateLayers returns the mechanism for which it was charged.
 func (n Network) calibrateLayers(s privacy.Settings) (*privacy.SGD, error) {
