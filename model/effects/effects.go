@@ -35,6 +35,8 @@ type Input struct {
 	Points   []Point
 	Missing  []float64 // the predictions for a missing value, if the model has a column for that
 	Size     float64   // the range of the predictions: of the class that varies most, or of the log hazard ratio
+
+	sizeOfValues float64 // the same without a missing value
 }
 
 // Point is one value of an input.
@@ -111,16 +113,22 @@ func vary(whole *fitted.Model, v *table.Variable) Input {
 		in.Missing = predict(m, v.Name, []float64{math.NaN()})[0]
 	}
 
+	in.Size = in.size(m.Scale)
+	in.sizeOfValues = Input{Points: in.Points}.size(m.Scale)
+	return in
+}
+
+func (in Input) size(scale fitted.Scale) (size float64) {
 	for output := range in.Points[0].Predictions {
 		low, high := in.extremes(output)
-		if m.Scale == fitted.Hazard {
+		if scale == fitted.Hazard {
 			low, high = math.Log(low), math.Log(high)
 		}
-		if high-low > in.Size {
-			in.Size = high - low
+		if high-low > size {
+			size = high - low
 		}
 	}
-	return in
+	return size
 }
 
 // extremes returns the least and the greatest prediction of one output.

@@ -15,7 +15,10 @@ const maxNamed = 5
 func (e *Effects) Strongest() string {
 	var names []string
 	for _, in := range e.Inputs[:min(len(e.Inputs), maxNamed)] {
-		if in.Size > 0 {
+		switch {
+		case in.Size > 2*in.sizeOfValues: // a missing value lies further from the others than they do from each other
+			names = append(names, "whether "+in.Variable.Name+" is missing")
+		case in.Size > 0:
 			names = append(names, in.Variable.Name)
 		}
 	}
