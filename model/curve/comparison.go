@@ -16,9 +16,12 @@ import (
 // This file compares the joint model with one that a hospital has trained alone, on that hospital's test patients, or on all its
 // patients if the training has held nobody back.
 
-// estimatedMargin is what the interval of a difference has to clear without test patients. The joint model is then favoured: its
-// correction for overfitting is approximate, and cross-validation trains the hospital's own model on a part of its patients.
-const estimatedMargin = 0.04
+// crossValidatedMargin is what the interval of a stored difference has to clear if release 0.18.0 has found it without test patients. It
+// cross-validated the hospital's own model, which thus learned from fewer patients.
+const crossValidatedMargin = 0.04
+
+// leastGain is the smallest difference of two AUCs that is worth a word.
+const leastGain = 0.005
 
 // Scored is a classifier's evaluation on one hospital's test examples. It has patients' values, and is never stored.
 type Scored struct {
@@ -36,6 +39,7 @@ type Comparison struct {
 	Difference float64    `json:"difference,omitzero"`
 	Interval   [2]float64 `json:"conf.int,omitzero"`   // 95 %, of Difference; zero if Dependent is set
 	Dependent  bool       `json:"dependent,omitempty"` // some patient has several test examples
+	Alike      bool       `json:"alike,omitempty"`     // both models were scored in the same way: see crossValidatedMargin
 
 	// Observed counts the events among those examples, and Expected adds up the risks that the result gives them.
 	Observed int     `json:"observed,omitzero"`
@@ -49,7 +53,7 @@ func Compare(joint, alone Scored) Own {
 		return own
 	}
 
-	own.Comparison = &Comparison{Observed: int(floats.Sum(joint.Labels))}
+	own.Comparison = &Comparison{Observed: int(floats.Sum(joint.Labels)), Alike: true}
 	for _, score := range joint.Scores {
 		own.Comparison.Expected += 1 / (1 + math.Exp(-score))
 	}
@@ -135,31 +139,36 @@ func (r Report) describeComparison(c *Comparison, patients string) []string {
 	const both = "At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s."
 	if _, hasAUC := own.Alone["auc"]; !hasAUC {
 		return []string{
+			fmt.Sprintf("%s has too few %s to tell whether joining has helped.", name, patients),
 			fmt.Sprintf(both, name, "a loss", Format(At(own.Points, r.Chosen).Metrics, "loss"), Format(own.Alone, "loss")),
 			"Lower is better. There is no AUC, since under five " + patients + " here have the event, or lack it.",
 		}
 	}
 
 	figures := fmt.Sprintf(both, name, "an AUC", formatValue(c.AUC), Format(own.Alone, "auc"))
-	low, high := c.Interval[0], c.Interval[1]
-	const interval = "%.3f (95 %% interval %.3f to %.3f)."
+	gain := fmt.Sprintf("The gain is %.3f (95 %% interval %.3f to %.3f).", c.Difference, c.Interval[0], c.Interval[1])
+	if c.Dependent {
+		gain = fmt.Sprintf("The gain of %.3f has no interval, because some patients have several rows.", c.Difference)
+	}
+	return []string{fmt.Sprintf(r.verdict(c), name), figures, gain}
+}
+
+// verdict returns the plain answer to whether joining has helped, as a format for the hospital's name.
+func (r Report) verdict(c *Comparison) string {
 	least := 0.0005 // a smaller limit is printed as 0
-	if r.Estimated != nil {
-		least += estimatedMargin
+	if r.Estimated != nil && !c.Alike {
+		least += crossValidatedMargin
 	}
 
 	switch {
-	case c.Dependent:
-		return []string{figures, fmt.Sprintf("The difference of %+.3f has no interval, because some patients have several rows.", c.Difference)}
-	case low >= least:
-		return []string{figures, fmt.Sprintf("So joining has helped %s: a gain of "+interval, name, c.Difference, low, high)}
-	case high <= -least:
-		return []string{figures, fmt.Sprintf("So %s's own model is better here, by "+interval, name, -c.Difference, -high, -low)}
-	case r.Estimated != nil:
-		return []string{figures, fmt.Sprintf("%s's patients cannot tell which is better: the gain is "+interval, name, c.Difference, low, high),
-			fmt.Sprintf("Without patients held back, a difference counts only if its whole interval lies beyond %v.", estimatedMargin)}
+	case c.Interval[0] >= least:
+		return "Joining has helped %s."
+	case c.Interval[1] <= -least:
+		return "Joining has not helped %s: its own model is better here."
+	case c.Difference >= leastGain:
+		return "Joining may have helped %s, but the gain is not certain."
 	}
-	return []string{figures, fmt.Sprintf("%s's patients show no difference beyond chance: the gain is "+interval, name, c.Difference, low, high)}
+	return "Joining has brought %s no measurable gain."
 }
 
 // aucRow returns the row of a table of figures that has the AUCs of a comparison, or nil.

@@ -174,7 +174,7 @@ func (r Report) isChosen() bool {
 // The first row is the head. There is no table before the first evaluation.
 func (r Report) figures() (caption string, rows [][]string) {
 	joint, ok := r.shown()
-	if !ok {
+	if !ok || r.Estimated != nil && len(joint.Metrics) == 0 && len(r.Own) == 0 {
 		return "", nil
 	}
 
