@@ -8,67 +8,46 @@ import (
 	"slices"
 	"strings"
 
-	"consilium/internal/base/words"
 	"consilium/model/analysis/result"
 	"consilium/model/curve"
 	"consilium/model/localfit"
 	"consilium/model/report"
 	"consilium/model/table"
+	"consilium/testnet/comparison"
 	"consilium/testnet/reference"
 )
 
 // This file has the end of `demo --outcome`, which shows whether joining has helped.
 
-// comparedMetrics are the columns that the table can have.
-var comparedMetrics = []struct{ name, label string }{
-	{"accuracy", "accuracy"}, {"auc", "AUC"}, {"concordance", "concordance"}, {"mse", "MSE"}, {"r.squared", "R²"},
-}
-
 // compareAlone returns a table of the only question's network, trained at each hospital alone and by all together. It is empty for a
-// network that has no such baselines: the noise of DP-SGD is sized for the federation, and a large one would take too long.
-func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) modelComparison {
-	if r.comparePrivately != nil {
-		return r.comparePrivately(ctx, r.known)
+// network that has no such baselines. Its only error is that of ctx.
+func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) (comparison.Table, error) {
+	s := comparison.Study{Network: ask.Questions, State: r.known, Names: ask.Names, Tables: ask.Tables}
+	if r.Training == nil || !s.Suits() {
+		return comparison.Table{}, nil
 	}
-	if r.Noise || r.Training == nil || ask.Questions.Weights() > reference.MaxComparedWeights {
-		return modelComparison{}
-	}
-	network := ask.Questions.Cached(ask.Tables...)
-	joint, isTested := network.EvaluatePooled(r.known, ask.Tables...)[0]
-	if !isTested {
-		return modelComparison{}
+	joint := s.Joint()
+	if joint.Tested == 0 {
+		return comparison.Table{}, nil
 	}
 
-	unit := "patient"
-	if r.Rows.Patients > 0 { // some have several
-		unit = "row"
+	baselines, err := reference.CompareNetwork(ctx, s.Network, s.Tables)
+	if err != nil {
+		return comparison.Table{}, err
 	}
-	rows := [][]string{{"", unit + "s"}}
-	var models []curve.Point
-	total := 0
-	alone := network.Baseline()
-	for i, own := range ask.Tables {
-		examples := network.EvaluateHere(r.known, own)[0].Examples
-		total += examples
-		rows = append(rows, []string{ask.Names[i] + " alone", words.Thousands(examples)})
-		models = append(models, alone.EvaluatePooled(alone.TrainAlone(ctx, own), ask.Tables...)[0])
+	t := s.Table(joint, baselines)
+	if !r.Noise {
+		t.Note = ask.describeBetterAlone(baselines.Alone, joint)
 	}
-	examples := meanExamples(r.Training[0])
-	rows = append(rows, []string{"all together", words.Thousands(examples)})
-	addMetrics(rows, append(models, joint))
-
-	caption := fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, "test "+unit))
-	if examples < total {
-		caption += fmt.Sprintf(" (a round of training had %s of the %s, on average)", words.Thousands(examples), words.Count(total, unit))
-	}
-	return modelComparison{caption, rows, ask.describeBetterAlone(models, joint)}
+	return t, nil
 }
 
-func (c modelComparison) text() string {
-	if c.Rows == nil {
+// closingTable returns that table for a terminal.
+func (r *AskReport) closingTable() string {
+	if r.comparison.Rows == nil {
 		return ""
 	}
-	return comparisonText(c.Caption, c.Rows) + paragraph(c.Note)
+	return comparisonText(r.comparison.Caption, r.comparison.Rows) + paragraph(r.comparison.Note)
 }
 
 // describeBetterAlone names the hospital whose own model is clearly better than the joint one, or returns "". alone has a model for
@@ -101,43 +80,18 @@ func (ask AskOptions) describeBetterAlone(alone []curve.Point, joint curve.Point
 	return ""
 }
 
-// addMetrics adds a column for each metric of the last model. The first row is the head, and each other belongs to a model.
-func addMetrics(rows [][]string, models []curve.Point) {
-	for _, metric := range comparedMetrics {
-		if _, isMeasured := models[len(models)-1].Metrics[metric.name]; !isMeasured {
-			continue
-		}
-		rows[0] = append(rows[0], metric.label)
-		for i, model := range models {
-			rows[i+1] = append(rows[i+1], curve.Format(model.Metrics, metric.name))
-		}
-	}
-}
-
-// meanExamples returns the mean number of examples in the sums of a training that has had a round.
-func meanExamples(training curve.Report) int {
-	var examples, sums int
-	for _, p := range training.Points {
-		if p.Round > 0 {
-			examples += p.Examples
-			sums++
-		}
-	}
-	return (examples + sums/2) / sums
-}
-
 // modelText is [AskReport.Text] for a single trained model. Its result comes last, where a terminal still shows it.
 func (r *AskReport) modelText(d *table.Dictionary) string {
 	answer := r.Answers[0]
 	remarks := answer.NoteFacts.OnRun(answer.Note)
-	if r.comparison.Rows != nil { // which has test patients, and says that the saved model has none
+	if r.comparison.Rows != nil { // whose caption says on whom the models are scored
 		remarks = strings.Replace(remarks, " "+result.Untested, "", 1)
 	}
 	answer.Note = ""
 	result := strings.Replace(report.Text(answer, d), answer.Question+"\n", "", 1)
 	equation := report.EquationText(answer)
 	result = strings.TrimSuffix(result, equation)
-	text := r.checkText() + r.runText() + equation + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.comparison.text()
+	text := r.checkText() + r.runText() + equation + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.closingTable()
 
 	cautions := []string{remarks}
 	for _, training := range r.Training {

@@ -6,14 +6,8 @@ import (
 	"strings"
 
 	"consilium/model/curve"
+	"consilium/testnet/comparison"
 )
-
-// modelComparison is the table of each hospital alone, and all together. Its first row is the head. The zero value has no table.
-type modelComparison struct {
-	Caption string
-	Rows    [][]string
-	Note    string
-}
 
 var demoPreface = template.Must(template.New("preface").Parse(`
 <p>{{.Caveat}}</p>
@@ -25,15 +19,15 @@ var demoPreface = template.Must(template.New("preface").Parse(`
 </table></div>{{with .Note}}<p class="hint">{{.}}</p>{{end}}</section>
 {{- end}}`))
 
-// preface renders the table for the top of a page. A page is what gets passed on, so it repeats the caveat, which names a test key.
-func (c modelComparison) preface(caveat string) (template.HTML, error) {
+// prefaceOf renders a table for the top of a page. A page is what gets passed on, so it repeats the caveat, which names a test key.
+func prefaceOf(c comparison.Table, caveat string) (template.HTML, error) {
 	var b strings.Builder
 	err := demoPreface.Execute(&b, map[string]any{"Caveat": caveat, "Caption": c.Caption, "Rows": c.Rows, "Note": c.Note})
 	return template.HTML(b.String()), err // the template has escaped it
 }
 
 // Preface returns what a demo adds to the pages of its answers.
-func (r *AskReport) Preface() (template.HTML, error) { return r.comparison.preface(r.caveat) }
+func (r *AskReport) Preface() (template.HTML, error) { return prefaceOf(r.comparison, r.caveat) }
 
 // WritePage writes report.html into a folder, with each hospital alone against all together, the learning curves and who was in
 // which round, and the curves as CSV files. It writes nothing for a run that ended without a model.
@@ -44,7 +38,7 @@ func (r *DemoReport) WritePage(folder string) error {
 
 	text := &demoText{DemoReport: r}
 	caption, rows := text.comparisonTable()
-	preface, err := modelComparison{Caption: caption, Rows: rows}.preface(text.caveat())
+	preface, err := prefaceOf(comparison.Table{Caption: caption, Rows: rows}, text.caveat())
 	if err == nil {
 		err = curve.WriteWithPreface(folder, "demo", preface, r.training)
 	}

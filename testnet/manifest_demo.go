@@ -45,7 +45,7 @@ func (m Manifest) Rehearse(ctx context.Context, settings rehearsal.Demo, opt Opt
 	}
 	if err == nil && settings.EndsWithModel && report.Answers[0].Refused == "" {
 		report.endsWithModel = true
-		report.comparison = ask.compareAlone(ctx, report)
+		report.comparison, err = ask.compareAlone(ctx, report)
 	}
 	return rehearsal.Result{Report: report, Dictionary: ask.Dictionary}, err
 }

@@ -275,9 +275,8 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		learner.Private = w.private
 		f.Learner = learner
 		if w.Questions.IsAdaptive() {
-			learner.HoldBack(w.exactNetwork())
-			f.Warnings = append(f.Warnings, "The runs hold back a third of the patients to score the model. The study itself learns from all. "+
-				"Training alone and pooled training have no noise.")
+			f.Warnings = append(f.Warnings, "Nobody is held back: each patient is scored as if left out of the training. "+
+				"Training alone and pooled training use the same method without noise.")
 		}
 	case *programTraining:
 		f.Warnings = append(f.Warnings, w.plan.Warnings()...)

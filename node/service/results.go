@@ -15,6 +15,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/durable"
+	"consilium/node"
 	"consilium/node/driver/attendance"
 	"consilium/node/migrate"
 	"consilium/node/results/resultdir"
@@ -183,6 +184,18 @@ func (s *Service) fetchResults(ctx context.Context) {
 			return ok
 		})
 	}
+}
+
+// FinalState returns the state in which a home's study has finished, given its hash.
+func FinalState(home, study string) ([]byte, error) {
+	var hash protocol.Hash
+	if err := hash.UnmarshalText([]byte(study)); err != nil {
+		return nil, err
+	}
+
+	var r result
+	err := durable.ReadJSON(filepath.Join(node.StudyDir(home, hash), studyfiles.ResultFile), &r)
+	return r.State, err
 }
 
 // resultPath returns the path of a study's ResultFile.

@@ -1,32 +1,21 @@
 package live
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"math"
 	"slices"
 
 	"consilium/model/analysis"
 	"consilium/model/curve"
 	"consilium/model/table"
-	"consilium/node/job"
-	"consilium/node/roster"
-	"consilium/node/rounds"
-	"consilium/node/study"
-	"consilium/node/tables"
-	"consilium/protocol"
+	"consilium/testnet/comparison"
 	"consilium/testnet/reference"
 )
 
 const lossMetric = "loss"
 
-// errNoComparison says that a study's training cannot be repeated at one hospital.
-var errNoComparison = errors.New("only a small nnet without privacy is compared with each hospital alone")
-
-// comparison trains a study's network at each hospital alone, with the same settings, and tests it on the test patients of all.
+// ownCurves trains a study's network at each hospital alone, with the same settings, and tests it on the test patients of all.
 // After each round a hospital keeps its best model so far, chosen on those very patients, which favours it over the joint model.
-type comparison struct {
+type ownCurves struct {
 	question analysis.Together // the network
 	names    []string
 	tables   []*table.Table
@@ -72,56 +61,28 @@ func (l losses) point(round int) curve.Point {
 	return curve.Point{Round: round, Tested: tested, Metrics: map[string]float64{lossMetric: loss}}
 }
 
-// newComparison reads each home's table as its node does. question is the network's number in the study, from 1.
-func newComparison(ctx context.Context, members *roster.Roster, homes []string, s *study.Study, question int) (*comparison, error) {
-	c := &comparison{starts: make([][]start, len(homes)), best: make([][]losses, len(homes)), jointState: analysis.Known{}}
-	for i, home := range homes {
-		party := protocol.Party(i + 1)
-		work, err := readWork(ctx, job.Place{Home: home, Roster: members, Self: party, Together: true}, s)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", members.Name(party), err)
-		}
-		if question < 1 || question > len(work.Ask) {
-			return nil, errNoComparison
-		}
-		c.question = work.Ask[question-1 : question]
-		c.names = append(c.names, members.Name(party))
-		c.tables = append(c.tables, work.Rows)
-		if c.question.Weights() > reference.MaxComparedWeights {
-			return nil, errNoComparison
-		}
-		for _, network := range c.question.AloneStarts(work.Rows) {
-			c.starts[i] = append(c.starts[i], start{network, reference.Standardise(network, work.Rows)})
-		}
+// newOwnCurves returns nil unless the network is small, and has no privacy.
+func newOwnCurves(s comparison.Study) *ownCurves {
+	if s.Network.TrainsPrivately() || !s.Suits() {
+		return nil
 	}
-	return c, nil
-}
 
-func readWork(ctx context.Context, place job.Place, s *study.Study) (rounds.Questions, error) {
-	if s.Kind() != study.Questions || s.Privacy != nil {
-		return rounds.Questions{}, errNoComparison
+	c := &ownCurves{question: s.Network, names: s.Names, tables: s.Tables, best: make([][]losses, len(s.Tables)), jointState: analysis.Known{}}
+	for _, rows := range s.Tables {
+		var starts []start
+		for _, network := range c.question.AloneStarts(rows) {
+			starts = append(starts, start{network, reference.Standardise(network, rows)})
+		}
+		c.starts = append(c.starts, starts)
 	}
-	snapshot, err := tables.Current(ctx, place.Home)
-	if err != nil {
-		return rounds.Questions{}, err
-	}
-	mapping, err := snapshot.Mapping()
-	if err != nil {
-		return rounds.Questions{}, err
-	}
-	j, err := job.Check(ctx, place, s, mapping)
-	if err != nil {
-		return rounds.Questions{}, err
-	}
-	work, _ := j.Work.(rounds.Questions)
-	return work, nil
+	return c
 }
 
 // rounds returns how many rounds have been evaluated, counting round 0.
-func (c *comparison) rounds() int { return len(c.best[0]) }
+func (c *ownCurves) rounds() int { return len(c.best[0]) }
 
 // advance evaluates each hospital's present models, keeps its best so far, and trains them for one more round.
-func (c *comparison) advance() {
+func (c *ownCurves) advance() {
 	for i, starts := range c.starts {
 		var best losses
 		if done := c.best[i]; done != nil {
@@ -142,7 +103,7 @@ func (c *comparison) advance() {
 	}
 }
 
-func (c *comparison) evaluate(network analysis.Together, known analysis.Known) (all losses) {
+func (c *ownCurves) evaluate(network analysis.Together, known analysis.Known) (all losses) {
 	for _, rows := range c.tables {
 		all = append(all, network.EvaluateHere(known, rows)[0])
 	}
@@ -150,7 +111,7 @@ func (c *comparison) evaluate(network analysis.Together, known analysis.Known) (
 }
 
 // advanceJoint repeats the next round of the nodes' training in the clear, and evaluates its model.
-func (c *comparison) advanceJoint(joint curve.Report) {
+func (c *ownCurves) advanceJoint(joint curve.Report) {
 	round := len(c.joint)
 	for c.jointState != nil && c.question.Next(c.jointState) > 0 && c.question.TrainingRound(c.jointState) <= round {
 		trains := c.question.TrainingRound(c.jointState)
@@ -182,7 +143,7 @@ const replayTolerance = 1e-3
 
 // jointCurve returns the joint model's loss on the test patients of all hospitals. Where the nodes' figure lacks a hospital, it is taken
 // from the repeated training, provided that this agrees with the nodes on the patients that they did test. Otherwise the point has no loss.
-func (c *comparison) jointCurve(joint curve.Report) []curve.Point {
+func (c *ownCurves) jointCurve(joint curve.Report) []curve.Point {
 	points := slices.Clone(joint.Points)
 	for i, p := range points {
 		// The nodes test a round's model in the next round's sum.
@@ -210,7 +171,7 @@ func (c *comparison) jointCurve(joint curve.Report) []curve.Point {
 }
 
 // curves returns each hospital's own curve, on the test patients of all hospitals, at the points of the joint one.
-func (c *comparison) curves(joint curve.Report) (all []curve.Own) {
+func (c *ownCurves) curves(joint curve.Report) (all []curve.Own) {
 	for i, name := range c.names {
 		own := curve.Own{Hospital: name}
 		for _, p := range joint.Points {

@@ -18,13 +18,13 @@ import (
 )
 
 // watchedStudy prepares the comparison for the study of --model mlp.
-func watchedStudy(t *testing.T, hospitals int, seed uint64) *comparison {
+func watchedStudy(t *testing.T, hospitals int, seed uint64) *ownCurves {
 	t.Helper()
 	return compareStudy(t, hospitals, seed, "", standing.WatchedNetwork())
 }
 
 // compareStudy founds synthetic hospitals without starting them, and prepares the comparison for a network in a study with some keys.
-func compareStudy(t *testing.T, hospitals int, seed uint64, keys, network string) *comparison {
+func compareStudy(t *testing.T, hospitals int, seed uint64, keys, network string) *ownCurves {
 	t.Helper()
 	dir := t.TempDir()
 	tables, err := standing.InventSmallTables(dir, hospitals, seed)
@@ -44,13 +44,13 @@ func compareStudy(t *testing.T, hospitals int, seed uint64, keys, network string
 	for _, m := range f.Members() {
 		homes = append(homes, m.Home)
 	}
-	c, err := newComparison(t.Context(), members, homes, s, 1)
+	c, err := readHomes(t.Context(), members, homes, s, 1)
 	require.NoError(t, err)
-	return c
+	return newOwnCurves(c)
 }
 
 // trainTogether adds up the hospitals' parts in the clear for so many rounds. isAway says who misses a round of training.
-func trainTogether(t *testing.T, c *comparison, rounds int, isAway func(hospital, round int) bool) curve.Report {
+func trainTogether(t *testing.T, c *ownCurves, rounds int, isAway func(hospital, round int) bool) curve.Report {
 	t.Helper()
 	known := analysis.Known{}
 	var absences []curve.Absence
@@ -157,14 +157,14 @@ func TestTheJointCurveOfACarryingNetworkHasNoGap(t *testing.T) {
 
 func TestAHospitalAloneIsTrainedAsAtItsNode(t *testing.T) {
 	c := compareStudy(t, 3, 1, "", "nnet(disease ~ ., hidden = 4, decay = 1, optimiser = 'carried-lbfgs')")
-	want := c.question.Baseline().EvaluateChosen(c.question.TrainAlone(t.Context(), c.tables[0]), c.tables[0])[0].Metrics[lossMetric]
+	want := c.question.Baseline().EvaluatePooled(c.question.TrainAlone(t.Context(), c.tables[0]), c.tables[0])[0].Metrics[lossMetric]
 
 	least := math.Inf(1)
 	for _, s := range c.starts[0] {
 		for s.network.Next(s.state) > 0 {
 			s.state = reference.TakeSum(s.network, s.state, c.tables[0])
 		}
-		least = min(least, s.network.EvaluateChosen(s.state, c.tables[0])[0].Metrics[lossMetric])
+		least = min(least, s.network.EvaluatePooled(s.state, c.tables[0])[0].Metrics[lossMetric])
 	}
 	if len(c.starts[0]) != 3 || least != want {
 		t.Errorf("the best of %d starts has the loss %v, want %v of 3", len(c.starts[0]), least, want)

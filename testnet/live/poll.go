@@ -3,15 +3,15 @@ package live
 import (
 	"cmp"
 	"context"
-	"io/fs"
 	"reflect"
 	"slices"
+	"sync"
 	"time"
 
 	"consilium/model/curve"
 	"consilium/node/service"
-	"consilium/node/study"
 	"consilium/node/study/proposal"
+	"consilium/testnet/comparison"
 	"consilium/testnet/standing"
 )
 
@@ -28,6 +28,8 @@ type overview struct {
 	training *curve.Report   // its Own has each hospital alone; nil before the first round, and while nobody watches
 	result   *result         // nil until a node holds the results
 	gains    []string        // what that result brings each hospital
+
+	table *comparison.Table // of each hospital alone and all together; nil until it has been computed for that result
 }
 
 // isClosed reports whether the study of that name is known to have ended.
@@ -41,15 +43,17 @@ type poller struct {
 	state      *state
 	isWatched  func() bool // whether a browser has the page open
 
-	compared   string            // the hash of the study that comparison belongs to
-	comparison *comparison       // nil if that study has none
-	result     *result           // the latest that was fetched
-	gains      map[string]string // by the hospitals that have told theirs, under that result
+	compared *compared         // nil before the first training
+	result   *result           // the latest that was fetched
+	gains    map[string]string // by the hospitals that have told theirs, under that result
+
+	background sync.WaitGroup
 }
 
 func (p *poller) run(ctx context.Context) {
 	tick := time.NewTicker(pollInterval)
 	defer tick.Stop()
+	defer p.background.Wait()
 	for {
 		select {
 		case <-ctx.Done():
@@ -64,8 +68,8 @@ func (p *poller) run(ctx context.Context) {
 	}
 }
 
-func (p *poller) poll(ctx context.Context) (o overview, err error) {
-	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+func (p *poller) poll(running context.Context) (o overview, err error) {
+	ctx, cancel := context.WithTimeout(running, pollTimeout)
 	defer cancel()
 	member := p.federation.Members()[p.state.bestInformed()]
 	node := member.Client()
@@ -88,7 +92,14 @@ func (p *poller) poll(ctx context.Context) (o overview, err error) {
 		return o, err
 	}
 	o.training = new(reports[0].Joint())
-	p.addComparison(ctx, node, o.study.Hash, o.training)
+	if !p.readNetwork(ctx, node, o.study.Hash, o.training.Question) {
+		return o, nil
+	}
+
+	p.compared.addCurves(o.training)
+	if o.result != nil {
+		o.table = p.tableOf(running, member.Home)
+	}
 	return o, nil
 }
 
@@ -133,54 +144,6 @@ func (p *poller) gainsOf(ctx context.Context, hash string) (gains []string) {
 func byRelevance(a, b service.Listed) int {
 	rank := map[proposal.State]int{proposal.Asked: 1, proposal.Waiting: 2, proposal.Running: 3}
 	return cmp.Or(cmp.Compare(rank[a.State], rank[b.State]), a.Proposed.Compare(b.Proposed))
-}
-
-// addComparison adds each hospital's own curve as far as it has been computed, and scores the joint one on the same patients. It does
-// nothing if the study has no such comparison.
-func (p *poller) addComparison(ctx context.Context, node *service.Client, hash string, joint *curve.Report) {
-	if p.compared != hash {
-		files, err := node.Files(ctx, hash)
-		if err != nil {
-			return
-		}
-		// Without a comparison the page shows the joint curve only. The nodes' logs have the reason if a table is at fault.
-		p.comparison, _ = p.compare(ctx, files, joint.Question)
-		if ctx.Err() == nil {
-			p.compared = hash
-		}
-	}
-	if p.comparison == nil {
-		return
-	}
-
-	for began := time.Now(); p.comparison.rounds() <= joint.Round() && time.Since(began) < trainingTime; {
-		p.comparison.advance()
-		p.comparison.advanceJoint(*joint)
-	}
-	joint.Points = p.comparison.jointCurve(*joint)
-	joint.Own = p.comparison.curves(*joint)
-}
-
-func (p *poller) compare(ctx context.Context, files map[string][]byte, question int) (*comparison, error) {
-	s, err := study.Parse(files[proposal.StudyFile], func(name string) ([]byte, error) {
-		if text, found := files[name]; found {
-			return text, nil
-		}
-		return nil, fs.ErrNotExist
-	})
-	if err != nil {
-		return nil, err
-	}
-	members, err := p.federation.Roster()
-	if err != nil {
-		return nil, err
-	}
-
-	var homes []string
-	for _, m := range p.federation.Members() {
-		homes = append(homes, m.Home)
-	}
-	return newComparison(ctx, members, homes, s, question)
 }
 
 // bestInformed returns the index of the hospital to ask: one whose process answers, with the most connections, in the latest round.

@@ -14,6 +14,7 @@ import (
 	"consilium/node/study/proposal"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/comparison"
 	"consilium/testnet/standing"
 )
 
@@ -76,6 +77,7 @@ type view struct {
 	Training    *trainingView
 	Result      *result
 	Gains       []string
+	Comparison  *comparison.Table
 	HasEnded    bool
 	Log         []entry
 }
@@ -102,17 +104,18 @@ func (s *state) view(chosen selection, c controls) (view, error) {
 	selected := cmp.Or(s.find(chosen.hospital), s.hospitals[len(s.hospitals)-1])
 
 	v := view{
-		Version:  c.version,
-		Dense:    len(s.hospitals) > maxRoomy,
-		Facts:    s.facts(),
-		TestKey:  s.testKey,
-		CanStep:  c.waiting && c.pace == standing.Stepwise,
-		Hospital: s.hospitalView(selected, c),
-		Idle:     s.idleText(),
-		Result:   s.overview.result,
-		Gains:    s.overview.gains,
-		HasEnded: s.hasEnded(),
-		Log:      slices.Clone(s.log),
+		Version:    c.version,
+		Dense:      len(s.hospitals) > maxRoomy,
+		Facts:      s.facts(),
+		TestKey:    s.testKey,
+		CanStep:    c.waiting && c.pace == standing.Stepwise,
+		Hospital:   s.hospitalView(selected, c),
+		Idle:       s.idleText(),
+		Result:     s.overview.result,
+		Gains:      s.overview.gains,
+		Comparison: s.overview.table,
+		HasEnded:   s.hasEnded(),
+		Log:        slices.Clone(s.log),
 	}
 	v.Headline, v.Tone = s.headline()
 	for _, pace := range standing.Paces {

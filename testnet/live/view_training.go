@@ -78,7 +78,7 @@ func (v *trainingView) describeEstimates(r curve.Report) {
 
 	v.Verdict = "These are estimates from the training patients, corrected for overfitting."
 	if v.Legend == nil {
-		v.Verdict = "Its quality was not measured."
+		v.Verdict = "The result says how well it predicts, if that was measured."
 	}
 }
 

@@ -6,7 +6,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
-	"consilium/model/disclosure"
 	"consilium/model/table"
 	"consilium/protocol/protocoltest"
 )
@@ -18,7 +17,7 @@ const countMargin = 1.25
 // PrivateSweep is a sweep of a network with adaptive = TRUE.
 type PrivateSweep struct {
 	Network *analysis.PrivateNetwork
-	Tables  []*table.Table // with the patients whom the sweep will hold back
+	Tables  []*table.Table
 	Faults  []protocoltest.Fault
 }
 
@@ -36,8 +35,8 @@ func (s PrivateSweep) Obstacle() (why, study string) {
 	switch {
 	case patients < least:
 		return "too few patients", "The study itself would probably end after its count, without a model: " + need
-	case float64(patients)*(1-disclosure.TestShare) < countMargin*float64(least):
-		return "too few patients once a third is held back", method + ": " + need
+	case float64(patients) < countMargin*float64(least):
+		return "too few patients for the count to pass in every run", method + ": " + need
 	case len(s.Faults) == 0:
 		return "", ""
 	}

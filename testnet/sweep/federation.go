@@ -140,7 +140,7 @@ func (s *Scores) denominator(hospital int, metric string) float64 {
 	return examples
 }
 
-// Baselines holds the figures, on the test patients of all hospitals, of models that were trained without a federation. A model
+// Baselines holds the figures of models that were trained without a federation, and scored like the joint one. A model
 // that could not be trained has none.
 type Baselines struct {
 	Pooled Metrics   `json:"pooled"` // on the training patients of all hospitals

@@ -21,12 +21,10 @@ type Questions struct {
 	Noisy   *analysis.Noisy
 	Private *analysis.PrivateNetwork
 
-	ask      analysis.Together
-	tables   []*table.Table
-	heldBack []*table.Table  // see HoldBack
-	exact    *Questions      // likewise; nil if there is none
-	network  int             // its index among the questions, or −1
-	scores   map[int]*Scores // by round of training
+	ask     analysis.Together
+	tables  []*table.Table
+	network int             // its index among the questions, or −1
+	scores  map[int]*Scores // by round of training
 }
 
 // NewQuestions returns the Learner of questions about these hospitals' tables.
@@ -38,15 +36,6 @@ func NewQuestions(ask analysis.Together, tables []*table.Table) *Questions {
 		}
 	}
 	return q
-}
-
-// HoldBack takes the test patients out of the tables, and scores on them a network with adaptive = TRUE, which trains on all that it gets.
-// exact, which may be nil, is the same network without noise, and gives the baselines.
-func (q *Questions) HoldBack(exact analysis.Together) {
-	if exact != nil {
-		q.exact = NewQuestions(exact, q.tables)
-	}
-	q.tables, q.heldBack = reference.Split(q.tables)
 }
 
 // Work returns a hospital's part in the questions.
@@ -70,14 +59,11 @@ func (q *Questions) Observe(state []byte) *Scores {
 	if q.network < 0 {
 		return nil
 	}
-	if q.heldBack != nil {
-		return q.scoreHeldBack(known)
+	if q.ask.IsAdaptive() {
+		return q.scoreAsIfLeftOut(known)
 	}
 
-	scores := q.score(func(rows *table.Table) (curve.Point, bool) {
-		e, ok := q.ask.EvaluateHere(known, rows)[q.network]
-		return e, ok
-	})
+	scores := q.score(known)
 	if scores == nil {
 		return nil
 	}
@@ -89,11 +75,11 @@ func (q *Questions) Observe(state []byte) *Scores {
 	return q.scores[scores.Round]
 }
 
-// score pools the evaluations of a model at all hospitals, and returns nil if there are none.
-func (q *Questions) score(evaluate func(*table.Table) (curve.Point, bool)) *Scores {
+// score pools the evaluations of the latest model at all hospitals, and returns nil if there are none.
+func (q *Questions) score(known analysis.Known) *Scores {
 	scores := &Scores{}
 	for _, rows := range q.tables {
-		e, ok := evaluate(rows)
+		e, ok := q.ask.EvaluateHere(known, rows)[q.network]
 		if !ok { // the network has no weights yet, or holds back no patients
 			return nil
 		}
@@ -103,10 +89,10 @@ func (q *Questions) score(evaluate func(*table.Table) (curve.Point, bool)) *Scor
 	return scores.pool()
 }
 
-// scoreHeldBack scores the latest weights on the patients of HoldBack, and returns nil if there are no weights.
-func (q *Questions) scoreHeldBack(known analysis.Known) *Scores {
+// scoreAsIfLeftOut scores the latest weights of a network with adaptive = TRUE on all patients, and returns nil if there are no weights.
+func (q *Questions) scoreAsIfLeftOut(known analysis.Known) *Scores {
 	scores := &Scores{}
-	for _, rows := range q.heldBack {
+	for _, rows := range q.tables {
 		e := q.ask.EvaluatePooled(known, rows)[q.network]
 		delete(e.Metrics, aucMetric) // only means can be pooled
 		delete(e.Metrics, "r.squared")
@@ -126,57 +112,48 @@ func (q *Questions) Result(state []byte) (*Scores, error) {
 	if err := known.UnmarshalBinary(state); err != nil {
 		return nil, err
 	}
-	if q.heldBack != nil { // the last sum has recalibrated the model, so it is that of no round
-		return q.scoreHeldBack(known).withAUC(q.ask.EvaluatePooled(known, q.heldBack...)[q.network]), nil
+	if q.ask.IsAdaptive() { // the last sum has recalibrated the model, so it is that of no round
+		return q.scoreAsIfLeftOut(known).withRanking(q.ask.EvaluatePooled(known, q.tables...)[q.network]), nil
 	}
 
 	for _, training := range q.ask.Trainings(known) {
 		if report, trained := training.Report(); trained && training.Question == q.network {
-			return q.scores[report.Chosen].withAUC(q.ask.EvaluatePooled(known, q.tables...)[q.network]), nil
+			return q.scores[report.Chosen].withRanking(q.ask.EvaluatePooled(known, q.tables...)[q.network]), nil
 		}
 	}
 	return nil, nil
 }
 
-// Baselines trains the network on all tables, and on each alone. Each training chooses its model on its own test patients.
-// The noise of a private network is sized for the federation, so its baselines are those of the exact one, if it has one.
+// Baselines trains the network on all tables, and on each alone.
 func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
-	if q.exact != nil {
-		return q.exact.Baselines(ctx)
-	}
-	if q.network < 0 || q.Private != nil {
+	if q.network < 0 {
 		return nil, nil
 	}
-
-	network := q.ask[q.network : q.network+1].Baseline()
-	b := &Baselines{Pooled: q.scoreBaseline(network, reference.Train(ctx, network, q.tables...))}
-	for _, rows := range q.tables {
-		b.Alone = append(b.Alone, q.scoreBaseline(network, network.TrainAlone(ctx, rows)))
+	found, err := reference.CompareNetwork(ctx, q.ask[q.network:q.network+1], q.tables)
+	if found == nil || err != nil {
+		return nil, err
 	}
-	return b, ctx.Err()
+
+	b := &Baselines{Pooled: finite(found.Pooled.Metrics)}
+	for _, alone := range found.Alone {
+		b.Alone = append(b.Alone, finite(alone.Metrics))
+	}
+	return b, nil
 }
 
-// scoreBaseline scores the chosen model of a training in the clear at all hospitals. It returns nil if the training has failed.
-func (q *Questions) scoreBaseline(network analysis.Together, known analysis.Known) Metrics {
-	scores := q.score(func(rows *table.Table) (curve.Point, bool) {
-		e, ok := network.EvaluateChosen(known, rows)[0]
-		return e, ok
-	})
-	if scores == nil {
+// withRanking returns a copy of the scores with the AUC or the concordance of the pooled patients, which are no means. s may be nil.
+func (s *Scores) withRanking(pooled curve.Point) *Scores {
+	if s == nil {
 		return nil
 	}
-	return scores.withAUC(network.EvaluatePooled(known, q.tables...)[0]).All
-}
 
-// withAUC returns a copy of the scores with the AUC of the pooled test patients, if they have one. s may be nil.
-func (s *Scores) withAUC(pooled curve.Point) *Scores {
-	auc, isMeasured := pooled.Metrics[aucMetric]
-	if s == nil || !isMeasured {
-		return s
-	}
 	more := *s
 	more.All = maps.Clone(s.All)
-	more.All[aucMetric] = auc
+	for name, value := range finite(pooled.Metrics) {
+		if name == aucMetric || name == "concordance" {
+			more.All[name] = value
+		}
+	}
 	return &more
 }
 

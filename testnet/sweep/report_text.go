@@ -313,7 +313,7 @@ func (r *Report) notes() (notes []string) {
 
 	legend := "Figures are means ± standard deviations over the seeds, and durations are medians with their range."
 	if len(r.metrics()) > 0 {
-		legend += " Models are scored on the test patients of all hospitals, including the absent ones."
+		legend += " Models are scored at all hospitals, including the absent ones."
 	}
 	if len(r.runs) > len(r.groups()) && r.timeTable().Rows != nil {
 		legend += ` In "paused", every run counts equally. "Where the time went" divides the total time, so long runs weigh more there.`

@@ -38,8 +38,8 @@ func (s Seeding) DrawTestPatients(questions map[string]string, tables []*table.T
 		if call, isSeeded := s.read(questions[title]); isSeeded {
 			for i, t := range tables {
 				drawn := *t
-				// A sweep protects nobody, so even a few rows may change sides. A private network is scored on the patients of the exact one.
-				if holdout.IsAskedBy(call) || call.IsTrue("adaptive") {
+				// A sweep protects nobody, so even a few rows may change sides.
+				if holdout.IsAskedBy(call) {
 					drawn.Patients = holdout.Numbers(t)
 				}
 				t.HeldBack = drawn.TestRows(disclosure.TestShare, disclosure.Secrets{Key: fmt.Appendf(nil, "%d %s", i, call.Arguments["seed"].Text)})

@@ -16,11 +16,12 @@ var testnetParts = map[string][]string{
 	"rehearsal":  {"cohort"},
 	"htmlreport": nil,
 	"reference":  nil,
+	"comparison": {"reference"},
 	"rig":        {"input"},
 	"sim":        {"input"},
 	"cohort":     {"input"},
 	"standing":   {"input", "rig", "cohort", "rehearsal"},
-	"live":       {"rig", "reference", "standing"},
+	"live":       {"rig", "reference", "comparison", "standing"},
 	"scale":      {"rig"},
 
 	"availability": nil,

@@ -1,0 +1,158 @@
+package live
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"sync/atomic"
+	"time"
+
+	"consilium/model/curve"
+	"consilium/node/job"
+	"consilium/node/roster"
+	"consilium/node/rounds"
+	"consilium/node/service"
+	"consilium/node/study"
+	"consilium/node/study/proposal"
+	"consilium/node/tables"
+	"consilium/protocol"
+	"consilium/testnet/comparison"
+	"consilium/testnet/reference"
+)
+
+// This file reads all homes' tables, as no node can, and compares a study's network with each hospital's own.
+
+var errNoNetwork = errors.New("only an nnet is compared with each hospital alone")
+
+// compared is that comparison for one study.
+type compared struct {
+	hash   string
+	study  comparison.Study // without a network if there is none to compare
+	curves *ownCurves       // nil if it has none
+
+	isTableBegun bool
+	table        atomic.Pointer[comparison.Table]
+}
+
+// readNetwork makes p.compared that of a study, and reports whether that has a network to compare. Without one the page shows the joint
+// curve only. The nodes' logs have the reason if a table is at fault.
+func (p *poller) readNetwork(ctx context.Context, node *service.Client, hash string, question int) bool {
+	if p.compared == nil || p.compared.hash != hash {
+		files, err := node.Files(ctx, hash)
+		if err != nil {
+			return false
+		}
+
+		c := &compared{hash: hash}
+		if c.study, err = p.readStudy(ctx, files, question); err == nil {
+			c.curves = newOwnCurves(c.study)
+		}
+		if ctx.Err() != nil { // the next poll tries again
+			return false
+		}
+		p.compared = c
+	}
+	return p.compared.study.Network != nil
+}
+
+func (p *poller) readStudy(ctx context.Context, files map[string][]byte, question int) (comparison.Study, error) {
+	s, err := study.Parse(files[proposal.StudyFile], func(name string) ([]byte, error) {
+		if text, found := files[name]; found {
+			return text, nil
+		}
+		return nil, fs.ErrNotExist
+	})
+	if err != nil {
+		return comparison.Study{}, err
+	}
+	members, err := p.federation.Roster()
+	if err != nil {
+		return comparison.Study{}, err
+	}
+
+	var homes []string
+	for _, m := range p.federation.Members() {
+		homes = append(homes, m.Home)
+	}
+	return readHomes(ctx, members, homes, s, question)
+}
+
+// readHomes reads each home's table as its node does. question is the network's number in the study, from 1.
+func readHomes(ctx context.Context, members *roster.Roster, homes []string, s *study.Study, question int) (c comparison.Study, err error) {
+	if s.Kind() != study.Questions {
+		return c, errNoNetwork
+	}
+
+	for i, home := range homes {
+		party := protocol.Party(i + 1)
+		work, err := readWork(ctx, job.Place{Home: home, Roster: members, Self: party, Together: true}, s)
+		if err != nil {
+			return comparison.Study{}, fmt.Errorf("%s: %w", members.Name(party), err)
+		}
+		asked, rows := rounds.NetworkInput(work)
+		if question < 1 || question > len(asked) {
+			return comparison.Study{}, errNoNetwork
+		}
+
+		c.Network = asked[question-1 : question]
+		c.Names = append(c.Names, members.Name(party))
+		c.Tables = append(c.Tables, rows)
+	}
+	return c, nil
+}
+
+func readWork(ctx context.Context, place job.Place, s *study.Study) (rounds.Work, error) {
+	snapshot, err := tables.Current(ctx, place.Home)
+	if err != nil {
+		return nil, err
+	}
+	mapping, err := snapshot.Mapping()
+	if err != nil {
+		return nil, err
+	}
+	j, err := job.Check(ctx, place, s, mapping)
+	if err != nil {
+		return nil, err
+	}
+	return j.Work, nil
+}
+
+// addCurves adds each hospital's own curve as far as it has been computed, and scores the joint one on the same patients.
+func (c *compared) addCurves(joint *curve.Report) {
+	if c.curves == nil {
+		return
+	}
+
+	for began := time.Now(); c.curves.rounds() <= joint.Round() && time.Since(began) < trainingTime; {
+		c.curves.advance()
+		c.curves.advanceJoint(*joint)
+	}
+	joint.Points = c.curves.jointCurve(*joint)
+	joint.Own = c.curves.curves(*joint)
+}
+
+// tableOf returns the table of each hospital alone and all together, given a home that holds the results. Its trainings can outlast many
+// polls, so it is nil until they have ended. It stays nil for a study of several questions.
+func (p *poller) tableOf(ctx context.Context, home string) *comparison.Table {
+	c := p.compared
+	if c.isTableBegun || p.result.questions != 1 || !c.study.Suits() {
+		return c.table.Load()
+	}
+
+	s := c.study
+	state, err := service.FinalState(home, c.hash)
+	if err != nil || s.State.UnmarshalBinary(state) != nil { // the next poll may ask another home
+		return nil
+	}
+
+	c.isTableBegun = true
+	p.background.Go(func() {
+		if joint := s.Joint(); joint.Tested > 0 {
+			if baselines, err := reference.CompareNetwork(ctx, s.Network, s.Tables); err == nil {
+				c.table.Store(new(s.Table(joint, baselines)))
+			}
+		}
+	})
+	return nil
+}
