@@ -89,13 +89,13 @@ func TestADemoReadsLikeATraining(t *testing.T) {
 	w.expect(w.run(exitOK, demo+" --rounds 1 --verbose"), "inferred from the tables: age (", "nnet(readmitted ~ .")
 }
 
-func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
+func TestAPrivateDemoEndsWithItsMethodWithoutNoise(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
 	w := newWorkspace(t, "guide")
 	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model")
-	w.expect(printed, "Training a regression", "32 sums", "22 were training steps", "estimated through noise", "bern alone", "The last row is the saved model")
+	w.expect(printed, "Training a regression", "32 sums", "22 were training steps", "estimated through noise", "bern alone", "trained by the same method")
 	w.expect(w.read("model/index.html"), "A regression predicts readmitted = yes with an AUC of", "estimated through noise from the training patients")
 	for _, page := range []string{"model/index.html", "model/report.html"} {
 		w.expect(w.read(page), "epsilon = 8, delta = 1e-05", "all together, private", "Choosing a threshold")
@@ -107,9 +107,9 @@ func TestAPrivateDemoEndsWithTheExactModelAndEachHospital(t *testing.T) {
 		}
 	}
 
-	exact := figuresAfter(t, printed, `all together, exact +[\d,]+ +\S+ +(\S+)`)[0]
-	private := figuresAfter(t, printed, `all together, private +[\d,]+ +\S+ +(\S+)`)[0]
-	if !(math.Abs(exact-private) <= 0.1) {
+	exact := figuresAfter(t, printed, `all together, no noise +2,000 +\S+ +(\S+)`)[0]
+	private := figuresAfter(t, printed, `all together, private +2,000 +\S+ +(\S+)`)[0]
+	if !(math.Abs(exact-private) <= 0.05) {
 		t.Errorf("the private AUC is %v, want one near the exact %v", private, exact)
 	}
 	w.expect(w.read("model/model-1.json"), `"cutoff": `)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -21,7 +22,7 @@ func TestAPrivateSweepIsRefusedOnlyWhereItMust(t *testing.T) {
 		"--privacy 3 --drop 2@train22 --drop 3@31": "",
 		"--privacy 3 --drop 2@train23":             "end before that fault",
 		"--privacy 3 --drop 2@32+1":                "end before that fault",
-		"--privacy 0.4":                            "would learn from all patients",
+		"--privacy 0.28":                           "would learn from all patients",
 		"--privacy 0.1":                            "end after its count",
 	} {
 		d, _, err := parseDesign(t, sweepCommand, privateSweepLine+flags)
@@ -48,7 +49,11 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 	for _, flags := range []string{"--drop 2@train3", "--drop 2@0+2", "--fault corrupt:2@0", "--outcome age"} {
 		own, exact := sweep(flags), sweep(flags+" --exact --rounds 4")
 		for _, file := range []string{"runs.csv", "rounds.csv", "hospitals.csv"} {
-			if got, want := strings.Fields(own.read(file))[0], strings.Fields(exact.read(file))[0]; got != want {
+			got, want := strings.Fields(own.read(file))[0], strings.Fields(exact.read(file))[0]
+			if flags == "--outcome age" { // whose loss would be in units of each model's own spread
+				want = regexp.MustCompile(`,\w*loss\b`).ReplaceAllString(want, "")
+			}
+			if got != want {
 				t.Errorf("%s: %s has the columns %s, want %s", flags, file, got, want)
 			}
 		}
@@ -59,20 +64,14 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 				Scores struct {
 					Round  int
 					Tested []int
-					All    struct{ Loss float64 }
+					All    struct{ Loss, MSE float64 }
 				}
 			}
 		}
 		require.NoError(t, json.Unmarshal([]byte(own.read("runs/away-0-seed-1.json")), &saved))
 		counted, s := saved.Run.Rounds[0].Included, saved.Run.Scores
-		if len(counted) != 4 || s.Round != 22 || s.Tested[1] < 120 || s.Tested[1] > 220 || !(s.All.Loss > 0.3 && s.All.Loss < 0.75) {
-			t.Errorf("%s counts %v and scores %+v, want all four, round 22, and a third of 500 patients", flags, counted, s)
-		}
-
-		tested := fmt.Sprint(s.Tested)
-		require.NoError(t, json.Unmarshal([]byte(exact.read("runs/away-0-seed-1.json")), &saved))
-		if want := fmt.Sprint(saved.Run.Scores.Tested); tested != want {
-			t.Errorf("%s has %s test patients, want the exact sweep's %s", flags, tested, want)
+		if len(counted) != 4 || s.Round != 22 || s.Tested[1] != 500 || !(s.All.Loss > 0.3 && s.All.Loss < 0.75 || s.All.MSE > 50 && s.All.MSE < 110) {
+			t.Errorf("%s counts %v and scores %+v, want all four, round 22, and 500 patients", flags, counted, s)
 		}
 		own.expect(own.read("report.html"), "a regression to predict", "Training alone, the best hospital")
 	}

@@ -16,10 +16,10 @@ func TestTheIntervalOfAPrivateAUCCoversNewPatients(t *testing.T) {
 
 func TestUselessPartnersAreRarelySaidToHelp(t *testing.T) {
 	for _, c := range uselessPartners {
-		got := shareHelped(t, c.sizes, c.unshuffled, 80)
-		t.Logf("%s: helped in %.3f", c.name, got)
-		if !(got <= 0.05) {
-			t.Errorf("with %s, joining has helped in %.3f of the trainings, want at most 0.05", c.name, got)
+		got := countVerdicts(t, c.sizes, c.unshuffled, 200)
+		t.Logf("%s: %+.3v", c.name, got)
+		if !(got.helped <= 0.05) {
+			t.Errorf("with %s, joining has helped in %.3f of the trainings, want at most 0.05", c.name, got.helped)
 		}
 	}
 }

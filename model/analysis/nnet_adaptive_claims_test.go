@@ -98,15 +98,20 @@ var uselessPartners = []struct {
 	{"tiny partners", []int{1970, 10, 10, 10}, 4},
 }
 
-// shareHelped returns how often the first hospital reads that joining has helped.
-func shareHelped(t *testing.T, sizes []int, unshuffled, trainings int) float64 {
-	helped := 0
+// verdicts are the shares of some trainings after which the first hospital reads that joining has helped, or has not.
+type verdicts struct{ helped, worse, meanGain float64 }
+
+func countVerdicts(t *testing.T, sizes []int, unshuffled, trainings int) (v verdicts) {
 	for seed := range uint64(trainings) {
-		if strings.Contains(trainForClaims(t, seed, sizes, unshuffled).reportAtFirst(t).Text(), "has helped") {
-			helped++
+		report := trainForClaims(t, seed, sizes, unshuffled).reportAtFirst(t)
+		v.meanGain += report.Own[0].Comparison.Difference / float64(trainings)
+		if answer := report.Benefit()[0]; strings.HasPrefix(answer, "Joining has helped") {
+			v.helped += 1 / float64(trainings)
+		} else if strings.HasPrefix(answer, "Joining has not helped") {
+			v.worse += 1 / float64(trainings)
 		}
 	}
-	return float64(helped) / float64(trainings)
+	return v
 }
 
 func TestASampleOfPrivateClaimsHolds(t *testing.T) {
@@ -115,9 +120,18 @@ func TestASampleOfPrivateClaimsHolds(t *testing.T) {
 		t.Errorf("the interval covers %.2f of the AUCs, want nearly all", got)
 	}
 	for _, c := range uselessPartners {
-		if got := shareHelped(t, c.sizes, c.unshuffled, len(claimCohorts)); got != 0 {
+		if got := countVerdicts(t, c.sizes, c.unshuffled, len(claimCohorts)).helped; got != 0 {
 			t.Errorf("with %s, joining has helped in %.2f of the trainings, want none", c.name, got)
 		}
+	}
+}
+
+// Few patients have a large influence on their own model. If that stayed in their scores, joining would seem to harm them.
+func TestASmallHospitalsOwnModelIsNotFlattered(t *testing.T) {
+	long.SkipIfShort(t)
+	const gainOnNewPatients = 0.045
+	if got := countVerdicts(t, []int{100, 600, 600, 600}, 4, 16).meanGain; !(math.Abs(got-gainOnNewPatients) <= 0.04) {
+		t.Errorf("the stated gain in AUC is %.3f on average, want about %v", got, gainOnNewPatients)
 	}
 }
 

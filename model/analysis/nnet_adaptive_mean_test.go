@@ -70,7 +70,9 @@ func trainSites(t *testing.T, outcome string, sites []site, seed uint64, leavesA
 
 	const preparingSums = 9
 	n := privateNetwork(t, siteDictionary, "nnet("+outcome+" ~ age + ventilated, adaptive = TRUE, revision = 5)", 3, len(sites))
-	isAway := func(number, hospital int) bool { return hospital == 0 && leavesAt > 0 && number >= preparingSums+leavesAt }
+	isAway := func(number, hospital int) bool {
+		return hospital == 0 && leavesAt > 0 && number >= preparingSums+leavesAt
+	}
 	return n.questions.Answer(trainWithAbsences(t, n, tables, seed, nil, isAway))[0], tables
 }
 

@@ -20,8 +20,8 @@ import (
 // cross-validated the hospital's own model, which thus learned from fewer patients.
 const crossValidatedMargin = 0.04
 
-// leastGain is the smallest difference of two AUCs that is worth a word.
-const leastGain = 0.005
+// leastGain is the smallest difference of two AUCs that matters.
+const leastGain = 0.01
 
 // Scored is a classifier's evaluation on one hospital's test examples. It has patients' values, and is never stored.
 type Scored struct {
@@ -29,6 +29,7 @@ type Scored struct {
 	Point
 	Scores, Labels []float64 // log-odds and outcomes by example; nil unless the outcome is binary
 	IsDependent    bool      // some patient has several examples
+	IsLeftOut      bool      // the model has learned from these examples, and each is scored as if left out
 }
 
 // Comparison describes the result beside [Own.Alone], for a binary outcome. It never leaves the hospital.
@@ -39,7 +40,7 @@ type Comparison struct {
 	Difference float64    `json:"difference,omitzero"`
 	Interval   [2]float64 `json:"conf.int,omitzero"`   // 95 %, of Difference; zero if Dependent is set
 	Dependent  bool       `json:"dependent,omitempty"` // some patient has several test examples
-	Alike      bool       `json:"alike,omitempty"`     // both models were scored in the same way: see crossValidatedMargin
+	LeftOut    bool       `json:"left_out,omitempty"`  // see Scored.IsLeftOut, which holds for both models
 
 	// Observed counts the events among those examples, and Expected adds up the risks that the result gives them.
 	Observed int     `json:"observed,omitzero"`
@@ -53,7 +54,7 @@ func Compare(joint, alone Scored) Own {
 		return own
 	}
 
-	own.Comparison = &Comparison{Observed: int(floats.Sum(joint.Labels)), Alike: true}
+	own.Comparison = &Comparison{Observed: int(floats.Sum(joint.Labels)), LeftOut: alone.IsLeftOut}
 	for _, score := range joint.Scores {
 		own.Comparison.Expected += 1 / (1 + math.Exp(-score))
 	}
@@ -66,7 +67,11 @@ func Compare(joint, alone Scored) Own {
 	c.AUC = joint.AUC[0].Estimate
 	c.Difference = c.AUC - own.Alone["auc"]
 	if c.Dependent = joint.IsDependent; !c.Dependent {
-		margin := z95 * math.Sqrt(delongVariance(joint.Scores, alone.Scores, joint.Labels))
+		variance := delongVariance(joint.Scores, alone.Scores, joint.Labels)
+		if c.LeftOut { // each patient has moved every other's score, which doubles the variance where there is no signal
+			variance *= 2
+		}
+		margin := z95 * math.Sqrt(variance)
 		c.Interval = [2]float64{c.Difference - margin, c.Difference + margin}
 	}
 	return own
@@ -156,19 +161,20 @@ func (r Report) describeComparison(c *Comparison, patients string) []string {
 // verdict returns the plain answer to whether joining has helped, as a format for the hospital's name.
 func (r Report) verdict(c *Comparison) string {
 	least := 0.0005 // a smaller limit is printed as 0
-	if r.Estimated != nil && !c.Alike {
+	if r.Estimated != nil && !c.LeftOut {
 		least += crossValidatedMargin
 	}
 
 	switch {
+	case math.Abs(c.Difference) < leastGain:
 	case c.Interval[0] >= least:
 		return "Joining has helped %s."
 	case c.Interval[1] <= -least:
 		return "Joining has not helped %s: its own model is better here."
-	case c.Difference >= leastGain:
+	case c.Difference > 0:
 		return "Joining may have helped %s, but the gain is not certain."
 	}
-	return "Joining has brought %s no measurable gain."
+	return "Joining has made no clear difference to %s."
 }
 
 // aucRow returns the row of a table of figures that has the AUCs of a comparison, or nil.

@@ -53,13 +53,16 @@ func TestTheBenefitIsSaidPlainly(t *testing.T) {
 	repeated.IsDependent = true
 
 	for want, models := range map[string][2]Scored{
-		"joining has helped Chur: a gain of 0.2":                                          {scoredBy(120, strong), scoredBy(120, chance)},
-		"Chur's own model is better here, by 0.2":                                         {scoredBy(120, chance), scoredBy(120, strong)},
-		"no difference beyond chance: the gain is 0.053 (95 % interval -0.077 to 0.182).": {scoredBy(120, strong), scoredBy(120, fair)},
-		"no difference beyond chance: the gain is 0.000":                                  {scoredBy(120, fair), scoredBy(120, fair)},
-		"+0.053 has no interval":                                                          {repeated, scoredBy(120, fair)},
-		"has a loss of 0.250":                                                             {scoredBy(22, strong), scoredBy(22, fair)}, // four events
-		"has an AUC of":                                                                   {scoredBy(23, strong), scoredBy(23, fair)},
+		"Joining has helped Chur.":                                   {scoredBy(120, strong), scoredBy(120, chance)},
+		"Joining has not helped Chur: its own model is better here.": {scoredBy(120, chance), scoredBy(120, strong)},
+		"Joining may have helped Chur":                               {scoredBy(120, strong), scoredBy(120, fair)},
+		"The gain is 0.053 (95 % interval -0.077 to 0.182).":         {scoredBy(120, strong), scoredBy(120, fair)},
+		"Joining has made no clear difference to Chur.":              {scoredBy(120, fair), scoredBy(120, strong)},
+		"Chur has too few test patients to tell":                     {scoredBy(22, strong), scoredBy(22, fair)},
+		"The gain is 0.000":                                          {scoredBy(120, fair), scoredBy(120, fair)},
+		"0.053 has no interval":                                      {repeated, scoredBy(120, fair)},
+		"has a loss of 0.250":                                        {scoredBy(22, strong), scoredBy(22, fair)}, // four events
+		"has an AUC of":                                              {scoredBy(23, strong), scoredBy(23, fair)},
 	} {
 		// Results are printed from their file.
 		var r Report
@@ -69,6 +72,9 @@ func TestTheBenefitIsSaidPlainly(t *testing.T) {
 
 		got := strings.Join(r.Benefit(), " ")
 		hasInterval := !models[0].IsDependent && models[0].Tested > 22
+		if strings.HasPrefix(want, "Joining") && !strings.HasPrefix(got, want) {
+			t.Errorf("want %q first in %q", want, got)
+		}
 		if !strings.Contains(got, want) || strings.Contains(got, "95 %") != hasInterval || !strings.Contains(r.Text(), want) {
 			t.Errorf("want %q, and an interval: %v, in %q", want, hasInterval, got)
 		}
@@ -78,16 +84,31 @@ func TestTheBenefitIsSaidPlainly(t *testing.T) {
 	}
 }
 
-func TestWithoutTestPatientsAGainMustClearAMargin(t *testing.T) {
-	for want, interval := range map[string][2]float64{"has helped": {0.05, 0.2}, "cannot tell": {0.03, 0.2}, "own model is better": {-0.2, -0.05}} {
+func TestOnlyAStoredCrossValidationMustClearAMargin(t *testing.T) {
+	for _, c := range []struct {
+		isLeftOut bool
+		low       float64
+		want      string
+	}{{true, 0.01, "Joining has helped"}, {false, 0.03, "Joining may have helped"}, {false, 0.05, "Joining has helped"}} {
 		r := comparedReport(scoredBy(120, strong), scoredBy(120, fair))
 		r.Estimated, r.Metrics = r.Metrics, nil
-		r.Own[0].Comparison.Interval = interval
+		r.Own[0].Comparison.LeftOut = c.isLeftOut
+		r.Own[0].Comparison.Interval[0] = c.low
 
-		got := strings.Join(r.Benefit(), " ")
-		if !strings.Contains(got, want) || strings.Contains(got, "has helped") != (want == "has helped") || !strings.Contains(got, "24 were observed") {
-			t.Errorf("the interval %v gives %q, want %q and the events", interval, got, want)
+		if got := strings.Join(r.Benefit(), " "); !strings.HasPrefix(got, c.want) || !strings.Contains(got, "24 were observed") {
+			t.Errorf("%+v gives %q, want also the events", c, got)
 		}
+	}
+}
+
+func TestScoresOfTrainingPatientsHaveTwiceTheVariance(t *testing.T) {
+	joint, alone := scoredBy(120, strong), scoredBy(120, fair)
+	tested := Compare(joint, alone).Comparison
+	joint.IsLeftOut, alone.IsLeftOut = true, true
+	leftOut := Compare(joint, alone).Comparison
+
+	if ratio := (leftOut.Interval[1] - leftOut.Interval[0]) / (tested.Interval[1] - tested.Interval[0]); !(math.Abs(ratio-math.Sqrt2) <= 1e-9) {
+		t.Errorf("the interval is %v times as wide, want √2", ratio)
 	}
 }
 

@@ -85,6 +85,14 @@ func TestInputsAreOrderedByTheirEffectWithinTheirRange(t *testing.T) {
 	}
 }
 
+func TestAnInputIsNotNamedForItsAbsence(t *testing.T) {
+	a := drawAnswer(fitted.Value, 2)
+	a.Model.Network.Weights = []float64{0, 0, 0, 0.1, 1, 5}
+	if got, want := Of(a).Strongest(), "Strongest inputs: whether x0 is missing and x1.\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestARareFlagHasBothItsValues(t *testing.T) {
 	a := drawAnswer(fitted.Value, 1)
 	a.Model.Network.Columns[2].Mean = 0

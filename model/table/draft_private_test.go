@@ -11,6 +11,38 @@ import (
 	"consilium/internal/test/require"
 )
 
+func TestAThirdClassNeedsAsManyPatientsAsALevel(t *testing.T) {
+	for _, c := range []struct {
+		first, second, third string
+		seconds, thirds      int
+		want                 []string
+	}{
+		{"N", "Y", "U", 100, 8, []string{"N", "Y"}},
+		{"N", "Y", "U", 9, 8, []string{"N", "Y"}},
+		{"0", "1", "9", 100, 8, []string{"0", "1"}},
+		{"0", "1", "2", 100, 8, []string{"0", "1"}},
+		{"home", "care", "died", 100, 19, []string{"care", "home"}},
+		{"home", "care", "died", 100, 20, []string{"care", "died", "home"}},
+	} {
+		export := "dose,outcome\n"
+		for row, class := range slices.Concat(slices.Repeat([]string{c.first}, 300), slices.Repeat([]string{c.second}, c.seconds),
+			slices.Repeat([]string{c.third}, c.thirds)) {
+			export += fmt.Sprintf("%d,%s\n", 10+row%50, class)
+		}
+		file := filepath.Join(t.TempDir(), "export.csv")
+		require.NoError(t, os.WriteFile(file, []byte(export), 0o600))
+
+		options := Options{WithoutRanges: true, Training: &Training{Decisive: []string{"outcome"}}}
+		draft, err := Describe(t.Context(), &Mapping{File: file, Options: options}, nil)
+		require.NoError(t, err)
+		d, err := ParseDictionary([]byte(draft.Dictionary))
+		require.NoError(t, err)
+		if got := slices.Sorted(slices.Values(d.Find("outcome").Levels)); !slices.Equal(got, c.want) {
+			t.Errorf("%+v: the classes are %q", c, got)
+		}
+	}
+}
+
 func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 	export := "dose,ward,dialysis,outcome\n"
 	for row := range 300 {
@@ -19,7 +51,7 @@ func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 		}
 		dose := pick(fmt.Sprint(10+row%50), "999", 12)
 		export += fmt.Sprintf("%s,%s,%s,%s\n", pick(dose, "73456", 1), pick([]string{"east", "west"}[row%2], "zebrafinch", 19),
-			pick("no", "peritoneal", 19), pick([]string{"home", "care"}[row%2], "died", 5))
+			pick("no", "peritoneal", 19), pick([]string{"home", "care"}[row%2], "died", 20))
 	}
 	file := filepath.Join(t.TempDir(), "export.csv")
 	require.NoError(t, os.WriteFile(file, []byte(export), 0o600))

@@ -57,5 +57,5 @@ func TestAResultSaysWhetherJoiningHasHelped(t *testing.T) {
 
 	own.Alone["auc"] = 0.75
 	own.Comparison = &curve.Comparison{AUC: 0.85, Difference: 0.1, Interval: [2]float64{0.02, 0.18}}
-	expectAll(t, describeGain(curve.Report{Chosen: 3, Own: []curve.Own{own}}), "an AUC of 0.850", "joining has helped North")
+	expectAll(t, describeGain(curve.Report{Chosen: 3, Own: []curve.Own{own}}), "an AUC of 0.850", "Joining has helped North")
 }

@@ -150,5 +150,5 @@ func (n Network) forComparison(s adaptiveScored, usable *table.Table) curve.Scor
 
 	patients := usable.CountPatients(nil)
 	point.AUC = curve.MeasureAUC("auc", s.scores, s.outcomes, patients)
-	return curve.Scored{Point: point, Scores: s.scores, Labels: s.outcomes, IsDependent: patients < usable.Rows}
+	return curve.Scored{Point: point, Scores: s.scores, Labels: s.outcomes, IsDependent: patients < usable.Rows, IsLeftOut: true}
 }
