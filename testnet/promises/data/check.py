@@ -18,7 +18,7 @@ import tempfile
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.dirname(HERE))
 from lib import (OFFICE, OPEN, Node, Skipped, agree, approve, check, command, connected, consenting, document, end, execute, go,  # noqa: E402
-                 go_module, needs, offered, python, read, studies, until, write)
+                 go_module, needs, python, read, studies, until, write)
 
 RELEASE, IS_RECORDING = sys.argv[1], "--record" in sys.argv
 EXPECTED = f"{HERE}/{RELEASE}/expected.json"
@@ -33,7 +33,8 @@ FEDERATIONS = {
     "0.4.0": {"aachen bern chur dresden": "died"},  # format 3, ffc1f94e: a state is a checkpoint and a log; `sampled` charges
     "0.6.0": {"aachen bern chur dresden relay": "died"},  # format 4, cf02d8b1: sums.jsonl names its sets; the record is salted
     "0.12.0": {"aachen bern chur": "died"},  # format 4, with an open private study of a method that was replaced
-    "0.17.0": {"aachen bern chur": "died", "dresden essen fulda": "died"},  # format 4, the last release
+    "0.17.0": {"aachen bern chur": "died", "dresden essen fulda": "died"},  # format 4, with private studies that were paid in full
+    "0.18.0": {"aachen bern chur": "died"},  # format 5: stored answers, reservations, charges for steps, and cohorts
 }
 LEVELS = {"sex": '["female", "male"]', "died": '["no", "yes"]'}
 
@@ -190,8 +191,8 @@ def weights(home, was):
     return now if now[0] else None
 
 
-def budget(home, was):
-    """No field has the ε that is spent. But a tiny private question must fit a budget just above it, and not one just below."""
+def budget(home, was, may_have_grown=False):
+    """No field has the ε of all cohorts. But a tiny private question must fit a budget just above it, and not one just below."""
     def try_budget(epsilon):
         write(policy, f"budget.epsilon = {epsilon:.2f}\n")
         return document("data", "check", "--home", home, "--study", "probe/study.toml", "--table", "probe/table.toml", code=None)["error"]
@@ -203,12 +204,33 @@ def budget(home, was):
             assert (refusal := (try_budget(0.01) or {}).get("message")), "no budget is too small"
             assert (spent := re.search(r"used epsilon = ([\d.]+) of", refusal)), refusal
             was = float(spent[1])
-        above = try_budget(was + 0.03 if was else 0.1)
+        above = try_budget(100 if may_have_grown else was + 0.03 if was else 0.1)
         assert not above or above == try_budget(100), f"more than {was} counts as spent: {above['message']}"  # a home may have other obstacles
         assert not was or try_budget(was - 0.02) != above, above["message"] if above else f"less than {was} counts as spent"
     finally:
         write(policy, before)
     return was
+
+
+def balance(home: str, was: dict | None) -> dict:
+    """What the patients of the current table have paid, and what is reserved."""
+    now = document("status", "--home", home)["budget"]
+    return same(was, {key: now[key] for key in ("epsilon_spent", "epsilon_with_reserved", "cohorts")})
+
+
+def keeps_payments(home: str, was: dict) -> None:
+    """Ends the open studies, unless the node has done so. That frees what they have reserved, and nothing that they have paid."""
+    stop_open_studies(home)
+    until(f"{home} frees its reservation", lambda: balance(home, was | {"epsilon_with_reserved": was["epsilon_spent"]}), 20)
+
+
+def cohorts(home: str, was: dict | None) -> dict:
+    """The patients of both cohorts are recognised, in exports of the encoding that the home remembers."""
+    declare = lambda name, code: document("data", "add", name, "--home", home, "--new-patients", code=code)
+    declare(f"{home}-second.csv", 4)
+    now = declare(f"{home}-third.csv", 0)["cohort"]
+    declare(f"{home}.csv", 4)
+    return same(was, now)
 
 
 def backs_up(home, _):
@@ -238,6 +260,12 @@ def has_ended_with_message(study):
     return study["state"] == "over" and bool((study.get("ended") or {}).get("reason") or study.get("now"))
 
 
+def stop_open_studies(home: str) -> None:
+    for s in studies(home):
+        if s["state"] in OPEN - {"draft"}:
+            command("study", "stop", s["hash"], "--home", home, *OFFICE, code=None)
+
+
 def listed(home, was):
     nodes[home].answers()
     now = {s["hash"][:12]: s for s in studies(home)}
@@ -261,7 +289,7 @@ def results(name, was):
 
 def predict(table, *model):
     """A table on standard input is read without a home's mapping. A mapping as the table names pictures."""
-    plain = offered("--plain", "predict") if "--home" in model else []
+    plain = ["--plain"] if "--home" in model else []
     said = document("predict", table, *model) if table.endswith(".toml") else document("predict", "-", *model, *plain, text=read(table))
     assert (found := figures(said["predictions"], "predictions")), "nobody has a prediction"
     return found
@@ -286,6 +314,14 @@ def predicts(was, *model, near=1e-8):
 def fitted(name, was):
     home, study, title = name.split(maxsplit=2)
     return predicts(was, "--home", home, "--study", study, "--title", title)
+
+
+def scored(name: str, was: dict | None) -> dict | None:
+    """The errors of a predicted number, and the probabilities of several classes."""
+    home, study, title = name.split(maxsplit=2)
+    said = document("predict", "aachen.csv", "--plain", "--home", home, "--study", study, "--title", title)
+    errors = {key: value for key, value in said.get("score", {}).items() if key in ("mse", "rmse", "r.squared")}
+    return same(was, figures(errors | {key: said.get(key) for key in ("levels", "probabilities")}))
 
 
 def trained(name, was):
@@ -376,9 +412,7 @@ def works(federation, was):
             if state == "running":
                 until(f"{name} goes on, or ends with a message", lambda: goes_on_or_ends(homes[0], study, last[study]), 90)
         for home in homes:
-            for s in studies(home):
-                if s["state"] in OPEN - {"draft"}:
-                    command("study", "stop", s["hash"], "--home", home, *OFFICE, code=None)
+            stop_open_studies(home)
 
         write("probe/new.toml", f"[variable]\nage = {{ range = [0, 120], step = 1 }}\n{variable} = {{ levels = {LEVELS[variable]} }}\n")
         flags = ["--scheme", "paillier"] * ("key" in expected["members"][homes[0]]) + ["--helper", "relay"] * ("relay" in homes)
@@ -391,7 +425,7 @@ def works(federation, was):
             node.stop()
     for home in homes:
         record(home, expected["records"][home])
-        budget(home, expected["budgets"].get(home, 0))
+        budget(home, expected["budgets"].get(home, 0), home in expected.get("balances", {}))  # a training that goes on pays for its steps
     return same(was, {"patients": answer["glance"]["nobs"], "estimates": [round(t["estimate"], 7) for t in answer["terms"]]}, 1e-5)
 
 
@@ -404,6 +438,7 @@ with tempfile.TemporaryDirectory(dir=os.environ.get("WORK")) as WORK:
     stored_lines = {h: read(f"{h}/record.jsonl").count("\n") for h in homes if os.path.exists(f"{h}/record.jsonl")}
     stored_weights = {h: find_weights(h) for h in hospitals if not h.startswith("restored-")}
     each("records", "records verify before the first start", stored_lines, record)
+    each("balances", "charges, reservations and cohorts are kept", [h for h in hospitals if not h.startswith("restored-")], balance)
 
     nodes = {home: Node(home, "--listen", "/ip4/127.0.0.1/tcp/0") for home in (hospitals if IS_RECORDING else expected["studies"])}
     finished, models, programs = [], [], {}
@@ -413,6 +448,12 @@ with tempfile.TemporaryDirectory(dir=os.environ.get("WORK")) as WORK:
     each("results", "finished studies keep their figures", finished, results)
     each("models", "fitted models predict the same", models, fitted)
     each("programs", "models of programs predict the same", programs, trained)
+    each("scores", "they keep their errors and probabilities", [m for m in models if m.startswith("aachen ")], scored)
+    if IS_RECORDING:
+        for home, was in expected["balances"].items():
+            keeps_payments(home, was)
+    else:
+        each("balances", "an open study that ends keeps what it has paid", [], keeps_payments)
     for node in nodes.values():
         node.stop()
 
@@ -423,6 +464,7 @@ with tempfile.TemporaryDirectory(dir=os.environ.get("WORK")) as WORK:
     each("weights", "files of weights are unchanged", stored_weights, weights)
     each("budgets", "the spent budgets are equal", hospitals, budget)
     each("new backups", "a new backup of each home restores", [h for h in hospitals if not h.startswith("restored-")], backs_up)
+    each("cohorts", "earlier patients are recognised, and the encoding is remembered", [h for h in hospitals if os.path.exists(f"{h}-third.csv")], cohorts)
 
     folders = sorted(os.path.dirname(f) for f in glob.glob("*/report.json"))
     each("model files", "model files and demos' folders predict the same", folders + glob.glob("exported.json"), model_file)
