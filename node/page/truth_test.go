@@ -35,7 +35,7 @@ func TestTheFirstButtonOfTheFormApprovesNothing(t *testing.T) {
 	h := newHouse(t, Settings{})
 	_, form, _ := strings.Cut(h.read("/studies/"+h.study, h.signIn(h.invite("Anna Weber", false))), `class="card decide`)
 	_, button, _ := strings.Cut(form, "<button ")
-	same(t, strings.HasPrefix(button, `type="submit" disabled`), true)
+	same(t, strings.HasPrefix(button, `formmethod="dialog" `), true)
 }
 
 func TestDecisionsOutlastTheEndOfAStudy(t *testing.T) {

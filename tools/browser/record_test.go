@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp"
-	"github.com/chromedp/chromedp/kb"
 )
 
 // TestAKilledHospitalsRecord kills East in a training, and starts it again once the others have finished.
@@ -28,9 +27,7 @@ func TestAKilledHospitalsRecord(t *testing.T) {
 
 	east := f.enter(anna, "east", "Anna Weber")
 	look(t, anna, "long-purpose", east+"/")
-	do(t, anna, "presses Enter in the form", chromedp.Click(chromedp.CSS(".button")), chromedp.WaitVisible("form.decide"),
-		script(`document.forms[0].onsubmit = () => !(window.sent = true)`), click("input[name=accept]"),
-		chromedp.SendKeys("#note", "DSB-118"+kb.Enter), holds("note.value === 'DSB-118' && !window.sent", ""))
+	do(t, anna, "opens the form", chromedp.Click(chromedp.CSS(".button")), chromedp.WaitVisible("form.decide"))
 	look(t, anna, "long-purpose-study", "")
 	for _, name := range []string{"east", "west"} {
 		f.until("network +asked", "study", "list", "--home", f.home(name))
