@@ -1,36 +1,44 @@
 package budget
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 
 	"consilium/internal/base/words"
 	"consilium/model/table"
+	"consilium/node/policy"
 	"consilium/node/record"
 	"consilium/node/tables"
 )
 
-// A patient belongs to one cohort for good: to the one that was declared with a table that has the patient, or else to the latest of those
-// that were charged when a study first used the patient. Each charge names the cohorts of all patients in its study, so a cohort's
+// A patient belongs to one cohort for good: to the one that was declared with a table that has the patient, or else to the latest at the
+// time when a study first had the patient in its table. Each charge names the cohorts of all patients in its study, so a cohort's
 // charges bound what any of its patients has paid.
+//
+// ε covers a table as it was selected. So whether a study uses a patient depends only on that patient's identifier, and on what people
+// have decided: the declarations, and the policy. The other patients bear only on which budgets must cover the study.
 
 // Patients says whom a study uses. The zero value stands for any patient of the home.
 type Patients struct {
 	Snapshot string // the hash of their table
 	Cohorts  []int  // whose budgets the study spends
 
+	from int             // the earliest cohort that it uses
 	kept map[uint64]bool // by number in [table.Table.Subjects]; nil if nobody is left out
 }
+
+var errNoNewPatients = errors.New("since `data add --new-patients`, private studies leave out the earlier patients, and this table has " +
+	"no others: import the new patients again, or write budget.all_cohorts = true in " + policy.File + " to spend the budgets of all")
 
 // PatientsOf returns whom a private study may use of a table. dir is the study's folder.
 func PatientsOf(ctx context.Context, home, dir string, t tables.Table) (Patients, error) {
 	l, err := readLedger(home)
 	if err != nil || l.cohorts == 1 {
-		return Patients{Snapshot: t.Hash, Cohorts: []int{1}}, err
+		return Patients{Snapshot: t.Hash, Cohorts: []int{1}, from: 1}, err
 	}
 
 	hash, errHash := hashIn(dir)
@@ -39,33 +47,28 @@ func PatientsOf(ctx context.Context, home, dir string, t tables.Table) (Patients
 	if err := errors.Join(errHash, errMapping, errCensus); err != nil {
 		return Patients{}, err
 	}
+	p, err := l.place(ctx, hash, Patients{Snapshot: t.Hash}, mapping)
+	if err != nil || p.from == 1 { // a row without an identifier may be anybody's, so it needs all cohorts
+		return p, err
+	}
 	m, bySubject, err := identify(ctx, home, mapping)
-	if err != nil {
-		return Patients{}, err
-	}
-
-	p := Patients{Snapshot: t.Hash, Cohorts: l.chargedCohorts(hash, t.Hash)}
-	if p.Cohorts == nil {
-		p.Cohorts = c.place(m, l.allCohorts())
-	}
-	if p.Cohorts[0] == 1 && len(m.hashes) == 0 {
-		return p, nil
+	if err != nil || len(m.hashes)+m.unnamed == 0 { // the table has no such column, and carries all charges
+		return p, err
 	}
 
 	p.kept = map[uint64]bool{}
-	isWhole := p.Cohorts[0] == 1 // a row without an identifier may be anybody's, so it needs all cohorts
 	for subject, hash := range bySubject {
-		cohort, isKnown := c.cohortOf[hash]
-		p.kept[subject] = !isKnown || slices.Contains(p.Cohorts, cohort)
-		isWhole = isWhole && p.kept[subject]
+		if !c.isBefore(hash, p.from) {
+			p.kept[subject] = true
+		}
 	}
-	if isWhole {
-		p.kept = nil
+	if len(p.kept) == 0 {
+		return Patients{}, errNoNewPatients
 	}
 	return p, nil
 }
 
-// Select returns a table without the patients who have returned from a cohort that the study does not charge.
+// Select returns a table without the patients who have returned from an earlier cohort.
 func (p Patients) Select(t *table.Table) *table.Table {
 	if p.kept == nil {
 		return t
@@ -73,72 +76,71 @@ func (p Patients) Select(t *table.Table) *table.Table {
 	return t.Select(func(row int) bool { return t.Subjects != nil && p.kept[t.Subjects[row]] })
 }
 
-// chargedCohorts returns the cohorts that a study has been charged to on a snapshot, or nil. It keeps them, and so its rows, to its end.
-func (l *ledger) chargedCohorts(hash, snapshot string) []int {
+// place decides which cohorts a study on the snapshot of p spends, and which it uses unless p says so. hash is "" for a future study.
+// A study that has been charged keeps its cohorts, and so its rows, to its end. mapping reads a table that is only checked, of which
+// the home has no copy; it may be nil.
+func (l *ledger) place(ctx context.Context, hash string, p Patients, mapping *table.Mapping) (Patients, error) {
 	for _, e := range slices.Backward(l.linesOf(hash)) {
-		if e.Table == snapshot && e.Reason != afterRestore {
-			return e.Cohorts
+		if e.Table == p.Snapshot && e.Reason != afterRestore {
+			return Patients{Snapshot: p.Snapshot, Cohorts: e.Cohorts, from: cmp.Or(e.From, e.Cohorts[0])}, nil
 		}
 	}
-	return nil
-}
 
-// cohortsOf returns the cohorts whose budgets a study on a snapshot spends. hash is "" for a future study.
-func (l *ledger) cohortsOf(hash, snapshot string) ([]int, error) {
-	if charged := l.chargedCohorts(hash, snapshot); charged != nil {
-		return charged, nil
+	rules, err := policy.Of(l.home)
+	if err != nil {
+		return Patients{}, err
 	}
-	if l.cohorts == 1 {
-		return l.allCohorts(), nil
+	if rules.Budget.AllCohorts {
+		p.from = cmp.Or(p.from, 1)
+	}
+	p.from = cmp.Or(p.from, l.cohorts)
+	p.Cohorts = l.allCohorts()
+	if p.from == 1 {
+		return p, nil
 	}
 
 	c, errCensus := l.census()
-	m, _, errMembers := readMembers(l.home, snapshot)
-	if err := errors.Join(errCensus, errMembers); err != nil {
-		return nil, err
+	m, found, errMembers := identifierList.read(l.home, p.Snapshot)
+	rows, _, errRows := rowList.read(l.home, p.Snapshot)
+	if !found && mapping != nil {
+		m, errMembers = identifierList.derive(ctx, l.home, mapping)
+		rows, errRows = rowList.derive(ctx, l.home, mapping)
 	}
-	return c.place(m, l.allCohorts()), nil
+	if err := errors.Join(errCensus, errMembers, errRows); err != nil {
+		return Patients{}, err
+	}
+	renamed, err := c.countRenamed(rows, p.from)
+
+	// A table in which nobody of these cohorts is known may have the earlier patients under other identifiers, too.
+	if renamed == 0 && slices.ContainsFunc(m.hashes, func(hash uint64) bool { return c.cohortOf[hash] >= p.from }) {
+		p.Cohorts = p.Cohorts[p.from-1:]
+	}
+	return p, err
 }
 
 // census has the patients of all cohorts, by their hashes.
 type census struct {
+	home      string
 	cohortOf  map[uint64]int
-	returning map[int]map[uint64]bool // by cohort: the patients of earlier ones who were in its declared table
+	snapshots map[string]members // that were charged or declared
 
 	hasGaps bool // since the last declaration, a study was charged whose patients are unknown
 }
 
 // census replays the ledger.
 func (l *ledger) census() (*census, error) {
-	c := &census{cohortOf: map[uint64]int{}, returning: map[int]map[uint64]bool{}}
-	tablesRead := map[string]members{}
-	enrol := func(snapshot string, cohort int) (members, error) {
-		m, isRead := tablesRead[snapshot]
-		if isRead {
-			return m, nil
-		}
-		m, found, err := readMembers(l.home, snapshot)
-		// The charges of releases up to 0.17.0, which are all in the first cohort, kept no hashes.
-		if err == nil && !found && snapshot != "" && cohort > 1 {
-			err = fmt.Errorf("%s is missing, so returning patients cannot be recognised: restore the home from a backup",
-				filepath.Join(l.home, membersFolder, snapshot))
-		}
-		tablesRead[snapshot] = m
-		c.add(m, cohort)
-		return m, err
-	}
-
+	c := &census{home: l.home, cohortOf: map[uint64]int{}, snapshots: map[string]members{}}
 	for _, e := range l.lines {
 		var err error
-		switch {
+		switch cohort := slices.Max(e.Cohorts); {
 		case e.Kind == record.Cohort:
-			err = c.addDeclared(e, enrol)
+			err = errors.Join(c.enrol(e.Before, cohort-1), c.enrol(e.Table, cohort))
+			c.hasGaps = false
 		case e.Reason == afterRestore:
 			c.hasGaps = true
 		default:
-			var m members
-			m, err = enrol(e.Table, slices.Max(e.Cohorts))
-			c.hasGaps = c.hasGaps || len(m.hashes) == 0
+			err = c.enrol(e.Table, cohort)
+			c.hasGaps = c.hasGaps || len(c.snapshots[e.Table].hashes) == 0
 		}
 		if err != nil {
 			return nil, err
@@ -147,73 +149,29 @@ func (l *ledger) census() (*census, error) {
 	return c, nil
 }
 
-// addDeclared replays a declaration.
-func (c *census) addDeclared(e record.Event, enrol func(snapshot string, cohort int) (members, error)) error {
-	cohort := len(c.returning) + 2
-	_, errBefore := enrol(e.Before, cohort-1)
-	m, err := enrol(e.Table, cohort)
-
-	c.hasGaps = false
-	c.returning[cohort] = map[uint64]bool{}
-	for _, hash := range m.hashes {
-		if c.cohortOf[hash] != cohort {
-			c.returning[cohort][hash] = true
-		}
+// enrol puts those patients of a snapshot who have no cohort into one.
+func (c *census) enrol(snapshot string, cohort int) error {
+	if _, isRead := c.snapshots[snapshot]; isRead {
+		return nil
 	}
-	return errors.Join(errBefore, err)
+	m, found, err := identifierList.read(c.home, snapshot)
+	// The charges of releases up to 0.17.0, which are all in the first cohort, kept no hashes.
+	if err == nil && !found && snapshot != "" && cohort > 1 {
+		err = fmt.Errorf("%s is missing, so returning patients cannot be recognised: restore the home from a backup",
+			filepath.Join(c.home, membersFolder, snapshot))
+	}
+
+	c.snapshots[snapshot] = m
+	for _, hash := range m.hashes {
+		c.cohortOf[hash] = cmp.Or(c.cohortOf[hash], cohort)
+	}
+	return err
 }
 
-// add puts the patients who have no cohort into one.
-func (c *census) add(m members, cohort int) {
-	for _, hash := range m.hashes {
-		if c.cohortOf[hash] == 0 {
-			c.cohortOf[hash] = cohort
-		}
-	}
-}
-
-// place returns the cohorts whose charges a table carries.
-func (c *census) place(m members, all []int) []int {
-	overlap := map[int]int{}
-	for _, hash := range m.hashes {
-		if cohort := c.cohortOf[hash]; cohort > 0 {
-			overlap[cohort]++
-		}
-	}
-	cohorts := slices.Sorted(maps.Keys(overlap))
-	if len(cohorts) == 0 { // the patients may only have other identifiers
-		return all
-	}
-
-	// A declared table, and a later export of it, leave out those who had returned at the declaration.
-	latest := cohorts[len(cohorts)-1]
-	isOutsider := func(hash uint64) bool {
-		cohort := c.cohortOf[hash]
-		return cohort > 0 && cohort != latest && !c.returning[latest][hash]
-	}
-	if latest > 1 && !c.mostReturn(m, latest) && !slices.ContainsFunc(m.hashes, isOutsider) {
-		return []int{latest}
-	}
-
-	if m.unnamed > 0 {
-		return all
-	}
-	return cohorts
-}
-
-// countReturning counts a table's patients who belong to a cohort before this one, or may do so for lack of an identifier.
-func (c *census) countReturning(m members, cohort int) int {
-	count := m.unnamed
-	for _, hash := range m.hashes {
-		if own := c.cohortOf[hash]; own > 0 && own < cohort {
-			count++
-		}
-	}
-	return count
-}
-
-func (c *census) mostReturn(m members, cohort int) bool {
-	return 2*c.countReturning(m, cohort) > len(m.hashes)+m.unnamed
+// isBefore reports whether a patient belongs to a cohort before this one.
+func (c *census) isBefore(hash uint64, cohort int) bool {
+	own, isKnown := c.cohortOf[hash]
+	return isKnown && own < cohort
 }
 
 // Declaration is a new cohort that [Admit] has accepted.
@@ -246,7 +204,7 @@ func Admit(ctx context.Context, home string, export *table.Mapping) (*Declaratio
 	// Where the ledger does not show who the earlier patients were, the current table stands for them.
 	d := &Declaration{Cohort: l.cohorts + 1, home: home}
 	if current, found := tables.Latest(home); c.hasGaps || found && len(c.cohortOf) == 0 {
-		before, err := keepMembers(home, current.Hash)
+		before, err := identifierList.keep(home, current.Hash)
 		if err != nil {
 			return nil, err
 		}
@@ -255,15 +213,35 @@ func Admit(ctx context.Context, home string, export *table.Mapping) (*Declaratio
 				nameIdentifiers + ", and import the earlier table again first")
 		}
 		d.before = current.Hash
-		c.add(before, l.cohorts)
+		if err := c.enrol(d.before, l.cohorts); err != nil {
+			return nil, err
+		}
 	}
 
-	d.Returning = c.countReturning(m, d.Cohort)
+	d.Returning = m.unnamed
+	for _, hash := range m.hashes {
+		if c.isBefore(hash, d.Cohort) {
+			d.Returning++
+		}
+	}
 	d.Patients = len(m.hashes) + m.unnamed - d.Returning
-	if c.mostReturn(m, d.Cohort) {
+	if d.Returning > d.Patients {
 		return nil, fmt.Errorf("--new-patients is refused, since %s of the table's %s were in an earlier one, or have no identifier: export "+
 			"only the new patients, or import the table without that flag", words.Thousands(d.Returning),
 			words.Count(d.Returning+d.Patients, "patient"))
+	}
+
+	rows, err := hashRows(ctx, home, export)
+	if err != nil {
+		return nil, err
+	}
+	renamed, err := c.countRenamed(rows, d.Cohort)
+	if err != nil {
+		return nil, err
+	}
+	if renamed > 0 {
+		return nil, fmt.Errorf("--new-patients is refused, since %s of the table's rows were in an earlier one under other identifiers: "+
+			"let the export keep each patient's identifier, or export only the new patients", words.Thousands(renamed))
 	}
 	return d, nil
 }
@@ -275,13 +253,12 @@ func (d *Declaration) Record(snapshot, person string) error {
 		return err
 	}
 
-	// The charged snapshots of earlier releases have no hashes yet.
-	snapshots := []string{snapshot}
+	snapshots := []string{snapshot, d.before}
 	for _, e := range l.lines {
 		snapshots = words.Add(snapshots, e.Table)
 	}
 	for _, hash := range snapshots {
-		if _, err := keepMembers(d.home, hash); err != nil {
+		if err := keepHashes(d.home, hash); err != nil {
 			return err
 		}
 	}

@@ -21,10 +21,10 @@ import (
 )
 
 // A home remembers who was in each snapshot that was charged or declared, even after the snapshot is removed. It keeps a keyed hash of
-// each identifier, and nothing else of the patient.
+// each identifier and of each row, and nothing else of the patient.
 
-// membersFolder, in a home, has a file for each such snapshot, named by its hash. The file is written once, and has words of 8 bytes:
-// a head, and then the sorted hashes.
+// membersFolder, in a home, has a file of identifiers for each such snapshot, named by its hash, and one of rows beside it. A file is
+// written once, and has words of 8 bytes: a head, and then the sorted hashes.
 const membersFolder = "cohorts"
 
 // headWords is the length of that head. It has the hash of the empty identifier, which shows a change of key, the file's number of words,
@@ -48,6 +48,11 @@ func identify(ctx context.Context, home string, m *table.Mapping) (_ members, by
 	if err != nil {
 		return members{}, nil, err
 	}
+	return identifyIn(rows, home, m)
+}
+
+// identifyIn is identify for a table that has been loaded.
+func identifyIn(rows []byte, home string, m *table.Mapping) (_ members, bySubject map[uint64]uint64, err error) {
 	ids, err := table.ReadIdentifiers(rows, m)
 	if err != nil {
 		return members{}, nil, err
@@ -64,15 +69,26 @@ func identify(ctx context.Context, home string, m *table.Mapping) (_ members, by
 	return members{slices.Compact(slices.Sorted(maps.Values(bySubject))), ids.Unnamed}, bySubject, nil
 }
 
-// recentMembers spares a view that is refreshed the reading of its table. It is keyed by home and snapshot.
-var recentMembers = memo.Table[[2]string, members]{Size: 4}
+// hashList is a kind of file in membersFolder.
+type hashList struct {
+	suffix string // of its name
+	derive func(ctx context.Context, home string, m *table.Mapping) (members, error)
+}
 
-// readMembers returns the patients of a snapshot, from their file or else from the snapshot. found is false if both are gone.
-func readMembers(home, snapshot string) (m members, found bool, err error) {
+var identifierList = hashList{"", func(ctx context.Context, home string, m *table.Mapping) (members, error) {
+	patients, _, err := identify(ctx, home, m)
+	return patients, err
+}}
+
+// recentMembers spares a view that is refreshed the reading of its table. It is keyed by the file that would have the hashes.
+var recentMembers = memo.Table[string, members]{Size: 8}
+
+// read returns the hashes of a snapshot, from their file or else from the snapshot. found is false if both are gone.
+func (h hashList) read(home, snapshot string) (m members, found bool, err error) {
 	if snapshot == "" {
 		return members{}, false, nil
 	}
-	file := filepath.Join(home, membersFolder, snapshot)
+	file := filepath.Join(home, membersFolder, snapshot+h.suffix)
 	data, err := os.ReadFile(file)
 	if !errors.Is(err, fs.ErrNotExist) {
 		if err == nil {
@@ -85,13 +101,12 @@ func readMembers(home, snapshot string) (m members, found bool, err error) {
 	if !found {
 		return members{}, false, nil
 	}
-	m, err = recentMembers.Get([2]string{home, snapshot}, func() (members, error) {
+	m, err = recentMembers.Get(file, func() (members, error) {
 		mapping, err := t.Mapping()
 		if err != nil {
 			return members{}, err
 		}
-		m, _, err := identify(context.Background(), home, mapping) // a snapshot is a file, and runs no command
-		return m, err
+		return h.derive(context.Background(), home, mapping) // a snapshot is a file, and runs no command
 	})
 	if err != nil {
 		err = fmt.Errorf("read the identifiers of snapshot %.12s: %w", snapshot, err)
@@ -114,10 +129,10 @@ func decodeMembers(home, file string, data []byte) (members, error) {
 	return members{hashes: words[headWords:], unnamed: int(words[2])}, nil
 }
 
-// keepMembers is readMembers, and writes their file if there is none.
-func keepMembers(home, snapshot string) (members, error) {
-	m, found, err := readMembers(home, snapshot)
-	file := filepath.Join(home, membersFolder, snapshot)
+// keep is read, and writes the file if there is none.
+func (h hashList) keep(home, snapshot string) (members, error) {
+	m, found, err := h.read(home, snapshot)
+	file := filepath.Join(home, membersFolder, snapshot+h.suffix)
 	if _, missing := os.Stat(file); err != nil || !found || missing == nil {
 		return m, err
 	}
@@ -134,11 +149,18 @@ func keepMembers(home, snapshot string) (members, error) {
 	return m, durable.WriteFile(file, data, 0o600)
 }
 
-// RememberPatients keeps the hashes of a snapshot that is about to be removed, if an earlier release has charged it.
+// keepHashes writes both files of a snapshot.
+func keepHashes(home, snapshot string) error {
+	_, errIdentifiers := identifierList.keep(home, snapshot)
+	_, errRows := rowList.keep(home, snapshot)
+	return errors.Join(errIdentifiers, errRows)
+}
+
+// RememberPatients keeps the hashes of a snapshot that is about to be removed, if it has been charged.
 func RememberPatients(home, snapshot string) error {
 	l, err := readLedger(home)
 	if err == nil && slices.ContainsFunc(l.lines, func(e record.Event) bool { return e.Table == snapshot }) {
-		_, err = keepMembers(home, snapshot)
+		err = keepHashes(home, snapshot)
 	}
 	return err
 }

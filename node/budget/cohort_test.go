@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"slices"
@@ -34,9 +35,13 @@ var (
 // load imports a table whose first column has these values, and declares a cohort if isNew.
 func (h testHome) load(column string, ids []string, isNew bool) (d *Declaration, err error) {
 	text := column + ",age\n"
-	for i, id := range ids {
-		text += fmt.Sprintf("%s,%d\n", id, 30+i%50)
+	for _, id := range ids {
+		text += fmt.Sprintf("%s,%d\n", id, 30+crc32.ChecksumIEEE([]byte(id))%50)
 	}
+	return h.loadText(text, isNew)
+}
+
+func (h testHome) loadText(text string, isNew bool) (d *Declaration, err error) {
 	source := tables.Import{File: filepath.Join(h.t.TempDir(), fmt.Sprintf("export-%d.csv", len(text)))}
 	require.NoError(h.t, os.WriteFile(source.File, []byte(text), 0o600))
 
@@ -62,6 +67,10 @@ func (h testHome) add(ids ...[]string) {
 func (h testHome) declare(ids ...[]string) error {
 	_, err := h.load("patient_id", slices.Concat(ids...), true)
 	return err
+}
+
+func (h testHome) useAllCohorts() {
+	require.NoError(h.t, os.WriteFile(filepath.Join(h.dir, policy.File), []byte("budget = { epsilon = 3.8, all_cohorts = true }\n"), 0o600))
 }
 
 func (h testHome) current() tables.Table {
@@ -111,12 +120,9 @@ func TestATableCarriesTheChargesOfTheCohortsThatItOverlaps(t *testing.T) {
 		"the declared table":          {"patient_id", slices.Concat(secondYear, returning), []int{2}, 40},
 		"renamed and reordered":       {"mrn", reordered, []int{2}, 40},
 		"grown, with an unnamed row":  {"patient_id", slices.Concat(secondYear, returning, thirdYear, []string{""}), []int{2}, 80},
-		"with one more who returns":   {"patient_id", slices.Concat(secondYear, firstYear[:6]), []int{1, 2}, 46},
-		"both years":                  {"patient_id", slices.Concat(firstYear, secondYear), []int{1, 2}, 80},
-		"the first year":              {"patient_id", firstYear, []int{1}, 40},
-		"the first year, with zeros":  {"patient_id", numbers("00%d.0", 1000, 1040), []int{1}, 40},
-		"the first year, and unnamed": {"patient_id", append(firstYear[:9:9], ""), []int{1, 2}, 10},
-		"mostly those who returned":   {"patient_id", slices.Concat(returning, secondYear[:2]), []int{1, 2}, 7},
+		"with one more who returns":   {"patient_id", slices.Concat(secondYear, firstYear[:6]), []int{2}, 40},
+		"both years":                  {"patient_id", slices.Concat(firstYear, secondYear), []int{2}, 40},
+		"mostly those who returned":   {"patient_id", slices.Concat(returning, secondYear[:2]), []int{2}, 2},
 		"other identifiers":           {"patient_id", thirdYear, []int{1, 2}, 40},
 		"no identifiers":              {"weight", secondYear, []int{1, 2}, 40},
 		"numbers that may be of rows": {"id", secondYear, []int{1, 2}, 40},
@@ -141,6 +147,37 @@ func TestATableCarriesTheChargesOfTheCohortsThatItOverlaps(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestATableOfOnlyEarlierPatientsNeedsTheBudgetsOfAll(t *testing.T) {
+	for _, ids := range [][]string{firstYear, numbers("00%d.0", 1000, 1040), append(firstYear[:9:9], "")} {
+		h := spentHome(t)
+		require.NoError(t, h.declare(secondYear))
+		h.add(ids)
+		if _, err := PatientsOf(t.Context(), h.dir, h.folder("second"), h.current()); !errors.Is(err, errNoNewPatients) {
+			t.Errorf("patients from %s on: %v", ids[0], err)
+		}
+
+		h.useAllCohorts()
+		if b, rows := h.bill("second", h.current()); rows != len(ids) || !isSpent(b.Afford(h.dir)) || !isSpent(h.train("second")) {
+			t.Errorf("with all cohorts, a study uses %d of %d rows, and spends %v", rows, len(ids), b.Patients.Cohorts)
+		}
+	}
+}
+
+func TestATableThatIsOnlyCheckedHasTheBudgetOfItsCohort(t *testing.T) {
+	h := spentHome(t)
+	require.NoError(t, h.declare(secondYear))
+	file := filepath.Join(t.TempDir(), "next.csv")
+	require.NoError(t, os.WriteFile(file, []byte("patient_id,age\n1000,40\n2000,50\n3000,60\n"), 0o600))
+	m, err := table.MappingOf(file)
+	require.NoError(t, err)
+	checked, _, err := tables.Look(t.Context(), h.dir, h.folder("second"), m)
+	require.NoError(t, err)
+
+	if b, rows := h.bill("second", checked); rows != 2 || b.Afford(h.dir) != nil {
+		t.Errorf("a study uses %d rows of %v, want 2 of the second cohort", rows, b.Patients.Cohorts)
 	}
 }
 
@@ -193,14 +230,20 @@ func TestAStudyOfTwoCohortsIsChargedToBoth(t *testing.T) {
 	h := newHome(t)
 	h.add(firstYear)
 	require.NoError(t, h.declare(secondYear))
-	h.add(firstYear, secondYear)
+	h.add(firstYear, secondYear, []string{""})
+	h.useAllCohorts()
 	require.NoError(t, h.train("both"))
+	h.allow(3.8)
+	if _, rows := h.bill("both", h.current()); rows != 81 {
+		t.Errorf("after a change of the policy it uses %d rows, want all 81 as before", rows)
+	}
 
-	for _, ids := range [][]string{firstYear, secondYear} {
-		h.add(ids)
-		if err := h.train("again"); !isSpent(err) {
-			t.Errorf("patients from %s on: %v", ids[0], err)
-		}
+	h.add(secondYear)
+	if err := h.train("again"); !isSpent(err) {
+		t.Errorf("the second year's patients: %v", err)
+	}
+	if a, err := (Bill{Patients: Patients{Cohorts: []int{1}}}).account(h.dir); err != nil || a.covers(stepwise("again").Charge) {
+		t.Errorf("the first year's patients have not paid: %v", err)
 	}
 	require.NoError(t, errors.Join(h.declare(thirdYear), h.train("third")))
 }
@@ -277,9 +320,14 @@ func TestTheHomeKeepsOnlyKeyedHashes(t *testing.T) {
 	var files [][]byte
 	for range 2 {
 		h := spentHome(t)
-		data, err := os.ReadFile(filepath.Join(h.dir, membersFolder, h.current().Hash))
-		require.NoError(t, err)
-		files = append(files, data[8*headWords:])
+		require.NoError(t, RememberPatients(h.dir, h.current().Hash))
+		var hashes []byte
+		for _, list := range []hashList{identifierList, rowList} {
+			data, err := os.ReadFile(filepath.Join(h.dir, membersFolder, h.current().Hash+list.suffix))
+			require.NoError(t, err)
+			hashes = append(hashes, data[8*headWords:]...)
+		}
+		files = append(files, hashes)
 	}
 
 	for word := range slices.Chunk(files[0], 8) {

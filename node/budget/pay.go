@@ -1,6 +1,8 @@
 package budget
 
 import (
+	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -70,7 +72,7 @@ func (b Bill) PayStep(home, dir string, number int, rho float64) error {
 		b.Charge = privacy.Charge{Rho: rho}
 		line := record.Event{Sums: []string{step}}
 		if r := b.reservationFor(l, rho); r != nil { // the budget was checked for all steps
-			line.Cohorts = r.Cohorts
+			line.Cohorts, line.From = r.Cohorts, r.From
 			return b.append(l, line)
 		}
 		return b.pay(home, line)
@@ -132,16 +134,25 @@ func (b Bill) pay(home string, line record.Event) error {
 		return nil
 	}
 
-	// A cohort may have been declared since the study has read its table.
-	if _, err := keepMembers(home, b.Patients.Snapshot); err != nil {
+	if l.cohorts > 1 {
+		err = keepHashes(home, b.Patients.Snapshot)
+	} else { // most homes never need the rows
+		_, err = identifierList.keep(home, b.Patients.Snapshot)
+	}
+	if err != nil {
 		return err
 	}
-	now, err := l.cohortsOf(b.Hash, b.Patients.Snapshot)
+
+	// A cohort may have been declared since the study has read its table.
+	now, err := l.place(context.Background(), b.Hash, b.Patients, nil)
 	if err != nil {
 		return err
 	}
 	line.Table = b.Patients.Snapshot
-	line.Cohorts = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.Patients.Cohorts, now))))
+	line.Cohorts = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.Patients.Cohorts, now.Cohorts))))
+	if from := cmp.Or(b.Patients.from, now.from); from > line.Cohorts[0] {
+		line.From = from
+	}
 
 	a, err := l.account(line.Cohorts, b.Hash)
 	if err != nil {

@@ -40,6 +40,7 @@ type Event struct {
 	Examples int              `json:"examples,omitempty"`  // the most that one patient has, as a person has stated
 	Reserved float64          `json:"reserved,omitempty"`  // the ρ that a training of Hospital may pay in its steps, until it ends
 	Cohorts  []int            `json:"cohorts,omitempty"`   // of patients, whose budgets are spent; none: all so far
+	From     int              `json:"from,omitempty"`      // the earliest of Cohorts whose patients the study uses; 0: the first
 	Before   string           `json:"before,omitempty"`    // SHA-256 of a table that stands for the patients before a new cohort
 	Round    *uint64          `json:"round,omitempty"`
 	Included []string         `json:"included,omitempty"` // hospitals in the sum; empty if no sum was revealed

@@ -62,8 +62,8 @@ func newDataAdd(a *cli.App) *cobra.Command {
 			"mapping that was last named, as its file now stands, for as long as the columns that it reads exist.\n" +
 			"If that file is gone, the last import's copy of it is used. Later imports keep --encoding.\n\n" +
 			"With --new-patients the table's patients start with a whole privacy budget. This table and the\n" +
-			"earlier one need the same kind of identifier. Private studies leave out the patients who return,\n" +
-			"and if most do, nothing is imported.",
+			"earlier one need the same kind of identifier. From now on, private studies leave out the earlier\n" +
+			"patients. If most return, or earlier rows have new identifiers, nothing is imported.",
 		Example: "  hospital-node data add --home north export.csv",
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 1 {
