@@ -20,7 +20,11 @@ func TestAThirdClassNeedsAsManyPatientsAsALevel(t *testing.T) {
 		{"N", "Y", "U", 100, 8, []string{"N", "Y"}},
 		{"N", "Y", "U", 9, 8, []string{"N", "Y"}},
 		{"0", "1", "9", 100, 8, []string{"0", "1"}},
-		{"0", "1", "2", 100, 8, []string{"0", "1"}},
+		{"0", "1", "2", 100, 3, []string{"0", "1"}},
+		{"0", "1", "2", 100, 8, nil}, // a count
+		{"1", "2", "-1", 100, 8, []string{"1", "2"}},
+		{"no", "yes", "maybe", 2700, 25, []string{"no", "yes"}},
+		{"no", "yes", "maybe", 2000, 25, []string{"maybe", "no", "yes"}},
 		{"home", "care", "died", 100, 19, []string{"care", "home"}},
 		{"home", "care", "died", 100, 20, []string{"care", "died", "home"}},
 	} {
@@ -32,7 +36,7 @@ func TestAThirdClassNeedsAsManyPatientsAsALevel(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "export.csv")
 		require.NoError(t, os.WriteFile(file, []byte(export), 0o600))
 
-		options := Options{WithoutRanges: true, Training: &Training{Decisive: []string{"outcome"}}}
+		options := Options{WithoutRanges: true, Outcomes: []Outcome{{Name: "outcome"}}, Training: &Training{Decisive: []string{"outcome"}}}
 		draft, err := Describe(t.Context(), &Mapping{File: file, Options: options}, nil)
 		require.NoError(t, err)
 		d, err := ParseDictionary([]byte(draft.Dictionary))
