@@ -26,7 +26,7 @@ import (
 // This search draws scripts from the traits in testdata/scripts, and trains each at three or four hospitals, with a plain sum in place of
 // the protocol. An oracle trains the same file on the pooled data with an ordinary loop, and compares what its last lines save.
 //
-// It cannot see mini-batches, dropout, tables, scalers, absences, privacy, 16 bits, GPUs or Lightning, and the refusal of one trait
+// It cannot see mini-batches, dropout, tables, scalers, absences, privacy, 16-bit weights, GPUs or Lightning, and the refusal of one trait
 // hides the fault of another. A refused script is trained all the same, to see whether it really differs.
 
 var onlyTraits = flag.String("traits", "", "traits, with commas, that TestDrawnScripts plays in place of the drawn ones")
@@ -80,6 +80,8 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"ema within", "refused"},
 		{"batch norm,singly", "refused"},
 		{"batch norm,kept statistics", "equal"},
+		{"autocast in step", "equal"},
+		{"autocast in forward", "equal"},
 	} {
 		if j := s.play(1, strings.Split(c[0], ",")); j.Verdict != c[1] {
 			t.Errorf("%v, want %s\n%s", j, c[1], j.said)

@@ -5,6 +5,7 @@ from typing import Any, Optional
 import torch
 
 from .._data.batches import Examples
+from .._fit import devices
 from .._fit.learner import Learner, Mean, sample_readable
 from .._model import state
 from .._node import findings
@@ -29,18 +30,16 @@ def find_faults(learner: Learner) -> list[str]:
     batches = [batch for first in range(0, len(indices), size) if len(batch := indices[first:first + size]) > 1]
 
     learner.model.eval()
-    autocast, learner.autocast = learner.autocast, None  # its rounding would hide the comparison
     names: list[str] = []
     errors: list[str] = []
     for number in range(MODELS):
-        with state.unchanged(learner.model):
+        with state.unchanged(learner.model), devices.full_precision(learner.model):
             _perturb(learner, number)
             for batch in batches:
                 try:
                     names += _no_means(learner, examples, batch)
                 except Exception as error:  # such as an AUC of a part with one class
                     errors.append(type(error).__name__)
-    learner.autocast = autocast
 
     # With micro_batch=1, measure need not accept two examples, such as bags of unequal size.
     if batches and len(errors) == MODELS * len(batches) and learner.micro_batch != 1:
@@ -64,7 +63,7 @@ def _no_means(learner: Learner, examples: Examples, batch: list[int]) -> list[st
         return learner.measure(data, len(indices))
 
     # Weights of 16 bits round so coarsely that the comparison needs a wider tolerance.
-    tolerance = 0.05 if any(value.element_size() < 4 for value in learner.model.parameters()) else 0.001
+    tolerance = 0.05 if devices.has_narrow_weights(learner.model) else 0.001
     cut = max(len(batch) // 3, min(len(batch) // 2, 2))
     whole, again = measure(batch, 0), measure(batch, 1)
     parts = [measure(part, 0) for part in (batch[:cut], batch[cut:])]

@@ -1,5 +1,5 @@
 """Chooses the device and the precision of consilium.fit, and lets a program that was written for the CPU run on a GPU."""
-import contextlib, re, sys
+import contextlib, re, sys, warnings
 from collections.abc import Callable, Iterator
 from typing import Any, Optional
 
@@ -12,6 +12,8 @@ from .. import torchrun
 _MIXED_DEVICES = re.compile(r"same device|^Input type \(.*\) and weight type \(.*\) should be the same")
 # Names of operations that write to their first argument: add_ and its like, assignment to an item, and += and its like.
 _IN_PLACE = re.compile(r"[^_]_$|^__(setitem|i(add|sub|mul|div|truediv|floordiv|mod|pow|and|or|xor))__$")
+
+FLOAT16 = "autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16"
 
 
 def choose() -> torch.device:
@@ -32,7 +34,7 @@ def choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optio
         # A matrix product has the type of the enclosing autocast, if there is one.
         dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype
     if dtype == torch.float16:
-        raise SystemExit("autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16")
+        raise SystemExit(FLOAT16)
     if dtype not in (torch.bfloat16, torch.float32, torch.float64):
         raise TypeError(f"autocast={dtype!r} is not supported: pass torch.bfloat16, or None")
 
@@ -87,11 +89,60 @@ def _operations_with_a_precision() -> list[Any]:
     return [operation for operation in operations if operation is not None] if hasattr(torch.backends, "fp32_precision") else []
 
 
-def autocast(device_type: str, dtype: Optional[torch.dtype]) -> contextlib.AbstractContextManager[Any]:
-    """Mixed precision in a type, or none. It has no cache, whose copies of the weights would outlive a round inside another autocast."""
-    if dtype is None:  # torch 1.13 checks that the GPU has the type even of a disabled autocast
-        return torch.autocast(device_type, enabled=False)
-    return torch.autocast(device_type, dtype, cache_enabled=False)
+@contextlib.contextmanager
+def autocast(device_type: str, dtype: Optional[torch.dtype]) -> Iterator[None]:
+    """Mixed precision in a type, or none.
+
+    torch keeps its 16-bit copies of the weights until the outermost autocast ends. So this one makes no copies, and resets the count of
+    open autocasts: one that the program enters within it is the outermost, as in the program's own loop."""
+    # torch 1.13 checks that the GPU has the type even of a disabled autocast.
+    with torch.autocast(device_type, dtype, cache_enabled=False) if dtype else torch.autocast(device_type, enabled=False):
+        levels = 1
+        while torch.autocast_decrement_nesting() > 0:
+            levels += 1
+        torch.clear_autocast_cache()
+        try:
+            yield
+        finally:
+            for _ in range(levels):
+                torch.autocast_increment_nesting()
+
+
+@contextlib.contextmanager
+def intercepting_autocast(choose: Callable[[torch.dtype], torch.dtype]) -> Iterator[None]:
+    """Gives each enabled autocast within the block the type that choose returns for its own, wherever the program enters it."""
+    enter = torch.autocast.__enter__
+
+    def enter_with_choice(context: Any) -> Any:
+        own = context.fast_dtype, context._enabled
+        dtype = choose(context.fast_dtype) if context._enabled else context.fast_dtype
+        if dtype == torch.float32 and not hasattr(torch, "set_autocast_dtype"):  # an older torch cannot convert to it
+            context._enabled = False
+        else:
+            context.fast_dtype = dtype
+        try:
+            return enter(context)
+        finally:
+            context.fast_dtype, context._enabled = own  # a decorator enters the same context again
+
+    setattr(torch.autocast, "__enter__", enter_with_choice)
+    try:
+        yield
+    finally:
+        setattr(torch.autocast, "__enter__", enter)
+
+
+def has_narrow_weights(model: torch.nn.Module) -> bool:
+    return any(parameter.element_size() < 4 for parameter in model.parameters())
+
+
+@contextlib.contextmanager
+def full_precision(model: torch.nn.Module) -> Iterator[None]:
+    """For comparisons, which the rounding of an autocast would hide. Every autocast converts to float32 instead; switching it off would
+    break a step that relies on it to reconcile types. Weights of 16 bits round anyway, and their copies might not fit into memory."""
+    with warnings.catch_warnings(), intercepting_autocast(lambda own: own if has_narrow_weights(model) else torch.float32):
+        warnings.filterwarnings("ignore", "(?i)in cpu autocast")  # which a checkpoint enters again with that type
+        yield
 
 
 def mixes_devices(error: BaseException) -> bool:

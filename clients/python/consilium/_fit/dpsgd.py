@@ -19,6 +19,7 @@ from .._node.arrays import array
 from .._node.notes import noted
 from .._node.start import Start
 from .._node.task import Task, auc
+from . import devices
 from .learner import Learner, Mean, last_operation
 
 MAX_VMAP_EXAMPLES = 64  # examples whose gradients torch.func computes at once, without a micro_batch
@@ -56,9 +57,8 @@ class Clipper:
         self._size = sum(value.numel() for value in self._weights.values())
 
         # None until torch.func has been compared with a backward pass. In 16 bits the two differ by more than the node allows for.
-        is_exact = learner.autocast is None and all(value.element_size() >= 4 for value in learner.model.parameters())
         # torch.func substitutes only the model's own parameters, and would find no gradient for those of the loss.
-        can_map = hasattr(torch, "func") and is_exact and not state.adopted(learner.model)
+        can_map = hasattr(torch, "func") and not devices.has_narrow_weights(learner.model) and not state.adopted(learner.model)
         self._vectorises: Optional[bool] = None if can_map else False
 
         # The fields of the model's frame which say whether the program can train with differential privacy. See _checks/per_patient.py, too.
@@ -203,6 +203,8 @@ class Clipper:
     def _equals_backward(self, part: Part) -> bool:
         """Whether torch.func finds the gradient of a backward pass, with dropout switched off."""
         self.gradient([part])  # a step may learn from its first call in each mode how the model ends
+        if self._learner.has_used_autocast:  # one patient's gradients may agree in 16 bits by chance
+            return False
         self._learner.model.eval()
         try:
             expected = self.flatten(self.gradient([part]))

@@ -49,7 +49,6 @@ def _fingerprints(learner: Learner, examples: Examples, most: int) -> list[list[
     repeatable_mode(learner)
     examples.seed_own_generators()
     examples.seed_all_alike()
-    learner.autocast = None
     learner.progress.step = learner.progress.steps_per_epoch  # a term that is phased in has no weight in the first epoch
 
     found = []

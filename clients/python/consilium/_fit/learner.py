@@ -99,6 +99,7 @@ class Learner:
                  autocast: Optional[torch.dtype] = None, progress: Optional[Progress] = None) -> None:
         self.model, self.kinds, self.learn, self.test = model, kinds, learn, test
         self.micro_batch, self.autocast = micro_batch, autocast
+        self.has_used_autocast = False  # in a loss, by the argument or by the program's own
         self.step, self._measure = step, measure
         self.progress = progress or Progress()
         self._device_type = next(model.parameters()).device.type
@@ -147,9 +148,15 @@ class Learner:
     def precision(self) -> contextlib.AbstractContextManager[Any]:
         return devices.autocast(self._device_type, self.autocast)
 
+    def _admit_autocast(self, dtype: torch.dtype) -> torch.dtype:
+        if dtype == torch.float16 and torch.is_grad_enabled():
+            raise SystemExit(devices.FLOAT16)
+        self.has_used_autocast = True
+        return dtype
+
     def loss(self, batch: Any, examples: int = 1) -> Mean:
         """The loss of a batch of so many examples, in the model's present mode."""
-        with torch.enable_grad(), self.precision():
+        with torch.enable_grad(), devices.intercepting_autocast(self._admit_autocast), self.precision():
             loss = Mean.of(self.step(self.model, batch), examples)
         if not isinstance(loss.mean, torch.Tensor) or loss.mean.numel() != 1:
             found = f"has the shape {list(loss.mean.shape)}" if hasattr(loss.mean, "shape") else f"is a {type(loss.mean).__name__}"

@@ -36,7 +36,7 @@ def serve(setup: Setup, description: dict[str, Any]) -> History:
             if task.is_result:
                 break
             if task.fingerprints:
-                with devices.for_checks(model):
+                with devices.for_checks(model), devices.full_precision(model):
                     answer_fingerprints(learner, task)
             elif task.private:
                 setup.clipper.answer(task)

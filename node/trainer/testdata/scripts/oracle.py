@@ -7,6 +7,7 @@ import torch
 import plain, traits
 
 NOISE = 3e-6  # relative, on each gradient of a second pooled run, which shows how far rounding alone can take a result
+NOISE_16, MAX_ROUNDED_16 = 2e-3, 0.03  # the same for bfloat16, and how far that may take a result that is still judged
 
 # Differences beyond rounding, as parts of how far the training has moved a tensor. One between the two may be refused, and need not be.
 MAX_UNWARNED, MAX_EQUAL = 3e-3, 1e-5
@@ -36,10 +37,10 @@ def run_pooled(folder: pathlib.Path, script: str, **changes: Any) -> Any:
     return torch.load("result.pt")
 
 
-def run_noisy(folder: pathlib.Path, script: str, pooled: Any, aucs: dict[str, float]) -> Any:
+def run_noisy(folder: pathlib.Path, script: str, pooled: Any, aucs: dict[str, float], size: float) -> Any:
     """Of two pooled runs with opposite noise, the one that ends further from pooled. Where a gradient is zero but for rounding, an L1
     penalty amplifies its sign, and one run may have the signs of the rounding by chance."""
-    runs = [run_pooled(folder, script, aucs=aucs, noise=noise) for noise in (NOISE, -NOISE)]
+    runs = [run_pooled(folder, script, aucs=aucs, noise=noise) for noise in (size, -size)]
     return max(runs, key=lambda run: sum(distance(run["tensors"][name], value) for name, value in pooled["tensors"].items()))
 
 
@@ -78,10 +79,10 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, refusal:
     def matching(key: str) -> list[str]:
         return [name for name, pattern in traits.having(key, names).items() if re.search(pattern, refusal if key == "cause" else said)]
 
-    script = traits.write(seed, names)
+    script, rounds = traits.write(seed, names), traits.having("rounds", names)
     try:
         pooled = run_pooled(folder, script, aucs=aucs)
-        noisy = run_noisy(folder, script, pooled, aucs)
+        noisy = run_noisy(folder, script, pooled, aucs, NOISE_16 if rounds else NOISE)
         untrained = run_pooled(folder, script, epochs=0)
     except Exception as error:
         return "invalid", f"plain PyTorch raises {type(error).__name__}: {str(error)[:100]!r}"
@@ -94,7 +95,8 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, refusal:
         return ("refused", matching("refusal")[0]) if matching("refusal") else ("wrongly refused", "")
 
     exact, rounded, first = (run["tensors"]["output"] for run in (pooled, noisy, untrained))
-    if noisy["best_epoch"] != pooled["best_epoch"] or distance(exact, rounded) > MAX_UNWARNED * distance(exact, first):
+    max_rounded = MAX_ROUNDED_16 if rounds else MAX_UNWARNED
+    if noisy["best_epoch"] != pooled["best_epoch"] or distance(exact, rounded) > max_rounded * distance(exact, first):
         return "invalid", "rounding alone changes the result"
     if not pooled["best_epoch"] and all(len(set(filter(math.isfinite, values))) <= 1 for values in pooled["history"].values()):
         return "invalid", "nothing of the training shows in the result"
@@ -104,7 +106,7 @@ def judge(folder: pathlib.Path, seed: int, names: list[str], said: str, refusal:
     if gap <= MAX_UNWARNED:
         # Adam can amplify rounding until its allowance covers a real difference.
         whole = largest_gap(torch.load(result), pooled, pooled, untrained)[0]
-        is_founded = matching("cause") and (gap > MAX_EQUAL or whole > MAX_UNWARNED)
+        is_founded = matching("cause") and (gap > MAX_EQUAL or whole > (MAX_EQUAL if rounds else MAX_UNWARNED))
         detail += f", {whole:.2g} with rounding"
         return "equal" if not refusal else "refused" if is_founded else "false alarm", detail
     if matching("cause"):

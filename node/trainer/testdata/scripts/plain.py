@@ -11,13 +11,16 @@ class History(dict[str, list[float]]):
 
 def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: Any, epochs: int, test: Any, step: Any = None,
         measure: Any = None, micro_batch: Optional[int] = None, max_grad_norm: Optional[float] = None, best: Optional[str] = None,
-        patience: Optional[int] = None, norm: Optional[str] = None, noise: float = 0,
+        patience: Optional[int] = None, norm: Optional[str] = None, autocast: Optional[torch.dtype] = None, noise: float = 0,
         aucs: Optional[dict[str, float]] = None) -> History:
     """noise imitates the rounding of the secure sum. aucs has the nodes' figure by epoch: it comes from groups of scores, which only
     they know, so best="auc" chooses by that."""
+    def precision() -> Any:
+        return torch.autocast("cpu", autocast, enabled=autocast is not None)
+
     def evaluate() -> dict[str, float]:
         model.eval()
-        with torch.no_grad():
+        with torch.no_grad(), precision():
             batch = _whole(test)
             found = measure(model, batch) if measure else dict(loss=train_step(model, batch))
             if best == "accuracy":
@@ -51,7 +54,9 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
             module.eval()
         model.zero_grad()
         optimizer.zero_grad()
-        _mean(train_step(model, _whole(data))).backward()
+        with precision():
+            value = _mean(train_step(model, _whole(data)))
+        value.backward()
 
         for p in parameters:
             if noise and p.grad is not None and not p.grad.is_sparse:

@@ -5,6 +5,7 @@ A trait is text for the holes of TEMPLATE, and may have these keys too:
     cause    matches the refusal that names what the trait does to the training
     refusal  matches the message with which consilium.fit may refuse it
     limit    quotes the passage of docs/reference/fit.md by which it may differ without a refusal
+    rounds   says that it computes in 16 bits
 """
 import random
 from typing import Any
@@ -29,10 +30,11 @@ class Net(nn.Module):
         {layer}
         self.head = nn.Linear(8, {outputs})
 
+    {decorator}
     def forward(self, x):
         {embed}
         {apply}
-        return self.head(h){ending}
+        return self.head(h){to_output}{ending}
 
 def batches(x, y):
     {batches}
@@ -273,10 +275,16 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
                     "in parts": dict(keywords=", micro_batch=25")},
     "norm": {"no norm": {}, "kept statistics": dict(keywords=", norm='eval'")},
     "type": {"float32": dict(to_model=""), "float64": dict(to_model=".double()", is_double=True)},
+    "precision": {
+        "full precision": dict(decorator="", to_output="", context=""),
+        "autocast argument": dict(keywords=", autocast=torch.bfloat16", rounds=True),
+        "autocast in step": dict(context='torch.autocast("cpu", torch.bfloat16)', needs_step=True, rounds=True),
+        "autocast in forward": dict(decorator='@torch.autocast("cpu", torch.bfloat16)', to_output=".to(self.head.weight.dtype)", rounds=True),
+        "float16 in step": dict(context='torch.autocast("cpu", torch.float16)', needs_step=True, rounds=True, refusal="autocast to float16")},
 }
 SLOT_OF = {name: slot for slot, traits in SLOTS.items() for name in traits}
 CHANCE = dict(sizes=0.7, labels=0.7, gaps=0.6, scanners=0.4, body=0.5, layer=0.5, loss=0.7, term=0.3, optimiser=0.7, decay=0.35, groups=0.3,
-              scheduler=0.4, clipping=0.25, loader=0.4, selection=0.25, micro_batch=0.25, norm=0.3, type=0.06)
+              scheduler=0.4, clipping=0.25, loader=0.4, selection=0.25, micro_batch=0.25, norm=0.3, type=0.06, precision=0.12)
 
 
 def draw(seed: int) -> list[str]:
@@ -313,6 +321,8 @@ def write(seed: int, names: list[str]) -> str:
     if s["term"] or s.get("needs_step"):
         loss, count = ("loss, count", ", count") if s.get("is_pair") else ("loss", "")
         lines = [s["unpack"], "out = model(x)", f"{loss} = criterion(out, y)", *s["term"].splitlines(), f"return loss{count}"]
+        if s["context"]:
+            lines = [f"with {s['context']}:", *("    " + line for line in lines)]
         s["step"], s["loss"] = "def step(model, batch):\n    " + "\n    ".join(lines), "step=step"
     if s.get("needs_classes") and (s["step"] or not s["has_classes"]):
         s["keywords"] = s["keywords"].replace("'auc'", "'loss'").replace("'accuracy'", "'loss'")
