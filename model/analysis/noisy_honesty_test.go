@@ -131,3 +131,54 @@ func TestANoisyTable1SeparatesItsNoiseFromItsFigures(t *testing.T) {
 			invented, overlooked, covered, runs)
 	}
 }
+
+// A skewed value lies at the bottom of its range, where the noise of a variance is largest.
+func TestANoisyStandardDeviationIsWithinItsMarginOrHidden(t *testing.T) {
+	const runs = 200
+	for _, c := range []struct {
+		top, epsilon       float64
+		minShown, maxShown int
+	}{{1000, 3, runs, runs}, {2000, 3, 1, runs}, {2000, 1, 0, runs / 4}, {5000, 1, 0, 0}} {
+		d := &table.Dictionary{Variables: []table.Variable{numeric("marker", 0, c.top, 0)}}
+		r := rand.New(rand.NewPCG(1, 2))
+		var tables []*table.Table
+		var sum, squares float64
+		for range 3 {
+			values := make([]float64, 700)
+			for i := range values {
+				values[i] = min(1000, 153*r.ExpFloat64())
+				sum += values[i]
+				squares += values[i] * values[i]
+			}
+			tables = append(tables, &table.Table{Dictionary: d, Rows: len(values), Columns: map[string][]float64{"marker": values}})
+		}
+		want := math.Sqrt(squares/2100 - sum*sum/2100/2100)
+
+		noise := Noise{Cost: privacy.Rho(c.epsilon, 1e-5), Certain: 2, Hospitals: 3}
+		var shown, missed, withinHalf int
+		for seed := range uint64(runs) {
+			a := askNoisy(t, noise, tables, seed, question(t, "table1(marker)", Context{Dictionary: d}))[0]
+			got, margin := float64(*a.Table[0].SD), float64(*a.Table[0].SDMargin)
+			if math.IsNaN(got) == strings.Contains(a.Note, "for marker") || math.IsNaN(got) != strings.Contains(a.Note, "deviation of marker") {
+				t.Fatalf("the note on %.0f ± %.0f is %q", got, margin, a.Note)
+			}
+			if math.IsNaN(got) {
+				continue
+			}
+
+			shown++
+			if !(math.Abs(got-want) <= margin) {
+				missed++
+			}
+			if math.Abs(got-want) <= margin/2 {
+				withinHalf++
+			}
+		}
+
+		t.Logf("range to %v, epsilon %v: %d shown, %d missed, %d within half the margin", c.top, c.epsilon, shown, missed, withinHalf)
+		if shown < c.minShown || shown > c.maxShown || missed > runs*8/100 || withinHalf > runs*85/100 {
+			t.Errorf("range to %v, epsilon %v: %d of %d are shown, want %d to %d; %d miss %.0f, want at most about 5 %%; %d are within half "+
+				"their margin, want at most about 70 %%", c.top, c.epsilon, shown, runs, c.minShown, c.maxShown, missed, want, withinHalf)
+		}
+	}
+}

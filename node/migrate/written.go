@@ -57,6 +57,9 @@ func contradicts(a, b any) bool {
 			if name == "missing" && a["missing.limit"] != nil { // releases up to 0.17.0 wrote pure noise there
 				continue
 			}
+			if (name == "sd" || name == "smd") && a[name] == nil { // and wrote these although noise hid the variance
+				continue
+			}
 			if there, has := a[name]; has && contradicts(there, value) {
 				return true
 			}

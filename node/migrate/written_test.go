@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"math"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -60,5 +61,19 @@ func TestNoiseThatWasWrittenAsMissingValuesContradictsNothing(t *testing.T) {
 
 	if !reconcile(folder, table1(analysis.Cell{MissingLimit: 90})) || reconcile(folder, table1(analysis.Cell{})) {
 		t.Error("only a count that noise explains may differ from the written one")
+	}
+}
+
+func TestADeviationThatNoiseHidesContradictsNothing(t *testing.T) {
+	table1 := func(sd float64) []analysis.Answer {
+		return []analysis.Answer{{Question: "table1(stay ~ arm)",
+			Table: []analysis.Cell{{Variable: "stay", N: 900, Mean: new(analysis.Number(150)), SD: new(analysis.Number(sd))}},
+			Tests: []analysis.Comparison{{Variable: "stay", SMD: new(analysis.Number(30 / sd))}}}}
+	}
+	folder := t.TempDir()
+	require.NoError(t, results.Answers(folder, report.Page{Name: "old", Dictionary: &table.Dictionary{}, Answers: table1(342)}))
+
+	if !reconcile(folder, table1(math.NaN())) || reconcile(folder, table1(153)) {
+		t.Error("a standard deviation may be left out, but not differ from the written one")
 	}
 }

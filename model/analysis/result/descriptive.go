@@ -18,6 +18,8 @@ type Cell struct {
 	MissingLimit Count `json:"missing.limit,omitempty"`
 	// MeanMargin is the distance by which noise moves the mean at most, in 95 % of all studies. It leaves out the error of sampling.
 	MeanMargin *Number `json:"mean.margin,omitempty"`
+	// SDMargin is the same for the standard deviation. Both are undefined where noise hides it.
+	SDMargin *Number `json:"sd.margin,omitempty"`
 }
 
 // Comparison holds the tests of one variable of a Table 1.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/describe"
 	"consilium/model/analysis/internal/design"
 	"consilium/model/analysis/internal/engine"
@@ -372,7 +373,59 @@ func (b noisyTable1) describeNoise(cells []result.Cell, sd float64) string {
 		text += fmt.Sprintf(". Missing values are reported only where they stand out from the noise, which may hide up to %v of a variable",
 			unnoticed)
 	}
-	return text + ". There are no quartiles and no tests."
+	return text + "." + b.describeDeviations(cells) + " There are no quartiles and no tests."
+}
+
+// describeDeviations returns sentences, each after a blank, on the errors of the standard deviations and on those that are not given.
+func (b noisyTable1) describeDeviations(cells []result.Cell) (text string) {
+	var margins, hidden []string
+	for _, v := range b.Variables {
+		largest := 0.0
+		for _, c := range cells {
+			switch {
+			case c.Variable != v.Name || c.SDMargin == nil:
+			case math.IsNaN(float64(*c.SDMargin)):
+				hidden = words.Add(hidden, v.Name)
+			default:
+				largest = max(largest, float64(*c.SDMargin))
+			}
+		}
+		if largest > 0 {
+			decimals := max(0, 1-int(math.Floor(math.Log10(largest)))) // for two significant digits
+			margins = append(margins, fmt.Sprintf("%.*f for %s", decimals, largest, v.Name))
+		}
+	}
+
+	if margins != nil {
+		text = fmt.Sprintf(" A standard deviation's error from noise (95 %%) is up to %s.", words.And(margins))
+	}
+	if hidden != nil {
+		text += fmt.Sprintf(" Noise hides a standard deviation of %s; it is weaker with a narrower range in the dictionary.", words.And(hidden))
+	}
+	return text
+}
+
+// minVarianceScore is the number of standard deviations of its noise from which a variance is reported. With a lower threshold, the
+// variances that noise has inflated would often be the only ones to pass.
+const minVarianceScore = 4
+
+// noisyDeviation returns the standard deviation of some positions u, and the 95 % margin of its noise, from Σ1, Σu and Σu² with the noise
+// sd in each. Both are NaN where noise hides the variance.
+//
+// A second sum over a narrower window would have less noise, but would clip a long tail unnoticed, which no margin could allow for.
+func noisyDeviation(sums []float64, sd float64) (deviation, margin float64) {
+	n := sums[0]
+	mean := sums[1] / n
+	variance := sums[2]/n - mean*mean
+
+	// By the delta method. Near an end of the range, the noise of Σu and of the count outweighs that of Σu².
+	noise := sd / n * math.Hypot(1, math.Hypot(2*mean, mean*mean-variance))
+	if variance < minVarianceScore*noise {
+		return math.NaN(), math.NaN()
+	}
+
+	// The root is concave, so the lower limit is the further one.
+	return math.Sqrt(variance), math.Sqrt(variance) - math.Sqrt(variance-num.Z95*noise)
 }
 
 // minMissingScore is the number of standard deviations of its noise from which a count of missing values is reported. Noise alone gets
@@ -414,18 +467,18 @@ func (b noisyTable1) line(a *result.Answer, v *table.Variable, group string, sum
 	mean := engine.Undefined
 	deviation := engine.Undefined
 	margin := engine.Undefined
+	deviationMargin := engine.Undefined
 	// A mean divides by the count, so it is given only if the noise is less than a tenth of that.
 	if s.N = sums[0]; s.N > 10*sd {
 		within := design.SpanOf(v.Range[0], v.Range[1])
 		at := sums[1] / s.N
 		s.Mean = within.Middle + within.Half*at
-		variance := sums[2]/s.N - at*at
-		if variance < 2*sd/s.N*(1+at*at) { // within two standard deviations of its noise
-			variance = math.NaN()
-		}
-		s.Variance = within.Half * within.Half * variance
 		mean = result.Number(s.Mean)
-		deviation = result.Number(math.Sqrt(s.Variance))
+
+		ofPositions, itsMargin := noisyDeviation(sums, sd)
+		deviation = result.Number(within.Half * ofPositions)
+		deviationMargin = result.Number(within.Half * itsMargin)
+		s.Variance = float64(deviation * deviation)
 
 		// By the delta method, the noise of Σu and that of the count both enter the mean.
 		margin = result.Number(num.Z95 * within.Half * sd / s.N * math.Hypot(1, at))
@@ -441,6 +494,7 @@ func (b noisyTable1) line(a *result.Answer, v *table.Variable, group string, sum
 		Mean:         &mean,
 		MeanMargin:   &margin,
 		SD:           &deviation,
+		SDMargin:     &deviationMargin,
 	})
 
 	return s
