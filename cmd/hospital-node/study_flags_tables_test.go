@@ -110,8 +110,6 @@ func TestAPersonDecidesWhatACellMeans(t *testing.T) {
 	w.run(exitOK, "data add chur.toml --home testnet/chur")
 	w.approveAndWatch(1)
 
-	w.expect(w.run(exitOK, "predict chur.csv --home testnet/bern --study "+name), "seems to code shock otherwise than 0 and 1")
-	if printed := w.run(exitOK, "predict chur.toml --home testnet/bern --study "+name); strings.Contains(printed, "seems to code") {
-		t.Errorf("the recoded file draws a warning:\n%s", printed)
-	}
+	w.expect(w.run(exitInput, "predict chur.csv --home testnet/bern --study "+name), "another coding", "recode.shock")
+	w.run(exitOK, "predict chur.toml --home testnet/bern --study "+name)
 }

@@ -40,11 +40,10 @@ const (
 	MissingCode             // a code such as 999 has become a gap
 	Dropped                 // it has become a gap because most of the column is out of range
 	AsRecorded              // a number out of range stays, since only its rank or a comparison is used
-	Miscoded                // among new patients: Unknown, in a flag that seems to have another coding
 )
 
 // IsGap reports whether the value has become a gap.
-func (f Fate) IsGap() bool { return f == Unknown || f == MissingCode || f == Dropped || f == Miscoded }
+func (f Fate) IsGap() bool { return f == Unknown || f == MissingCode || f == Dropped }
 
 // IsSuspect reports whether many values with this fate suggest another unit, language or column.
 func (f Fate) IsSuspect() bool { return f == Nearest || f == Unknown || f == Dropped }

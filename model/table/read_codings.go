@@ -11,6 +11,10 @@ import (
 // checkCodings rewrites the finding on the unknown texts of each flag that seems to have other codes.
 func (o *loader) checkCodings() {
 	options := o.mapping.Options
+	if options.readsNewInputs() {
+		o.decideNewCodings()
+		return
+	}
 	if options.Rules.Lack(ByCloseness) {
 		return
 	}
@@ -44,8 +48,6 @@ func (o *loader) checkCodings() {
 
 		if f.Decide {
 			clear(t.fates) // nothing is replaced, since the study waits
-		} else if options.Tolerance != nil && options.Tolerance.Predicts {
-			t.markMiscoded()
 		}
 	}
 }
@@ -83,12 +85,4 @@ func (t *target) otherCoding() (absent string, own []*invalidText) {
 		}
 	}
 	return codes[lacking], own
-}
-
-func (t *target) markMiscoded() {
-	for row, fate := range t.fates {
-		if fate == Unknown {
-			t.fates[row] = Miscoded
-		}
-	}
 }

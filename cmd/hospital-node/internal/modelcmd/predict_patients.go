@@ -39,7 +39,7 @@ func neededVariables(m *fitted.Model) []string {
 	return slices.Concat(m.Variables(), population.Names())
 }
 
-// readNewPatients reads a file for a model with some inputs. The caller checks the report for open decisions.
+// readNewPatients reads a file for a model with some inputs. The caller checks [newPatients.undecided].
 func readNewPatients(ctx context.Context, data []byte, m table.Mapping, d *table.Dictionary, inputs []string, clip bool) (*newPatients, error) {
 	p := &newPatients{inputs: d.Only(inputs).Variables, direct: inputs}
 	var err error
@@ -74,7 +74,19 @@ func readPatientsFor(ctx context.Context, model *fitted.Model, data []byte, m ta
 	if isTolerant || model.Network != nil && model.Network.Cutoff > 0 {
 		p.markReplaced(model)
 	}
-	return p, p.report.Err()
+	return p, p.undecided()
+}
+
+// undecided returns the decisions that the file needs before it is scored, or nil. Only the coding of an input matters.
+func (p *newPatients) undecided() error {
+	p.report.Findings = slices.DeleteFunc(p.report.Findings, func(f table.Finding) bool {
+		return f.IsCoding && !slices.ContainsFunc(p.inputs, func(v table.Variable) bool { return v.Name == f.Variable })
+	})
+	if slices.ContainsFunc(p.report.Findings, func(f table.Finding) bool { return f.IsCoding }) {
+		return fmt.Errorf("%w\nRecode the rows, or write that line into codes.toml and give --mapping codes.toml. If a mapping "+
+			"reads the rows already, begin with a copy of it", p.report.Err())
+	}
+	return p.report.Err()
 }
 
 // anyInput reports whether a test holds for one of a row's inputs.

@@ -144,7 +144,7 @@ func predictByProgram(ctx context.Context, a *cli.App, f *predictFlags, folder s
 		patients, err = readNewPatients(ctx, data, *mapping, m.Dictionary, programInputs(m), f.clip)
 	}
 	if err == nil {
-		err = patients.report.Err()
+		err = patients.undecided()
 	}
 	if err != nil {
 		return nil, cli.BadInput(err)

@@ -97,12 +97,6 @@ func (p *newPatients) describeReplaced(predictions []float64) string {
 	if suspects != nil {
 		text += fmt.Sprintf(" Check whether the file has another unit, language or column for %s.", words.And(suspects))
 	}
-	for _, v := range p.inputs {
-		if slices.Contains(p.Replaced[v.Name], table.Miscoded) {
-			text += fmt.Sprintf(" The file seems to code %s otherwise than %s, which would make the unmarked predictions wrong, too.",
-				v.Name, words.And(v.Levels))
-		}
-	}
 	return text
 }
 

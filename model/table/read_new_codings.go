@@ -1,0 +1,131 @@
+package table
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"consilium/internal/base/words"
+)
+
+// New patients may have levels that the model has not learned, and are scored all the same. But if their file codes the model's own levels
+// otherwise, whole classes get the predictions of another, so a person decides as in a study. A text counts if five patients share it.
+
+// readsNewInputs is false for the outcome that is read afterwards, to score the predictions.
+func (o *Options) readsNewInputs() bool { return o.isNew && o.only == "" }
+
+// decideNewCodings turns the finding on a category's unknown texts into a decision, if these seem to stand for its levels.
+func (o *loader) decideNewCodings() {
+	for i := range o.report.Findings {
+		f := &o.report.Findings[i]
+		t := o.byName[f.Variable]
+		if f.unknownTexts == nil || t.variable == nil || t.variable.Levels == nil || t.plain == nil {
+			continue
+		}
+
+		var own []string
+		for _, one := range f.unknownTexts {
+			if one.enough() && (!meansUnknown(one.text) || one.text == "-1") { // −1 and 1 are a usual coding
+				own = append(own, one.text)
+			}
+		}
+
+		v := t.variable
+		meansLevel := func(text string) bool {
+			return slices.ContainsFunc(v.Levels, func(level string) bool { return areSynonyms(text, level) })
+		}
+		hasNoLevel := CountValues(t.column.Values, math.IsNaN) == len(t.column.Values)
+
+		meanings := map[string]string{}
+		switch {
+		case own == nil, v.NamesOnlyCentres(true):
+			continue
+		case t.hasShiftedCodes(f.unknownTexts):
+			for code, text := range v.codes() {
+				if slices.Contains(t.column.Values, float64(code)) {
+					meanings[text] = "…"
+				}
+			}
+		case slices.ContainsFunc(own, meansLevel):
+		case hasNoLevel && len(own) > 1 && len(own) <= len(v.Levels)+1: // as 1, 2 and 9 for F and M
+		default:
+			continue
+		}
+
+		own = own[:min(len(own), maxDraftedLevels)]
+		for _, text := range own {
+			meanings[text] = likelyLevel(text, v.Levels)
+		}
+		if meanings["1"] != "" && meanings["2"] != "" { // 1 means yes only beside 0
+			meanings["1"] = "…"
+		}
+		*f = o.codingDecision(t, own, meanings)
+	}
+}
+
+// hasShiftedCodes reports whether a category's numbered codes seem to begin elsewhere, so that those which fit are misread: the code at
+// one end is next to absent, and the number just beyond the other end is common. For a flag, any common number suffices.
+func (t *target) hasShiftedCodes(unknown []*invalidText) bool {
+	if _, own := t.otherCoding(); own != nil {
+		return true
+	}
+
+	rows := map[int]int{} // by code
+	for level, text := range t.variable.codes() {
+		code, err := strconv.Atoi(text)
+		if err != nil {
+			return false
+		}
+		rows[code] = CountValues(t.column.Values, func(x float64) bool { return x == float64(level) })
+	}
+
+	low := sortedKeys(rows)[0]
+	high := low // of the consecutive codes, without a 9 for "unknown"
+	for _, code := range sortedKeys(rows) {
+		if code == high+1 {
+			high = code
+		}
+	}
+
+	return low < high && slices.ContainsFunc(unknown, func(one *invalidText) bool {
+		isStray := func(code int) bool { return rows[code] < minSharers && !isNotable(rows[code], one.rows) }
+		x, isNumber := parseAnyNumber([]byte(one.text), t.plain.mark)
+		return isNumber && one.enough() && x >= 0 && (x == float64(high+1) && isStray(low) || x == float64(low-1) && isStray(high))
+	})
+}
+
+// decideNewFlag does the same for a flag that the dictionary has as a number. It precedes the replacement of numbers out of range.
+func (o *loader) decideNewFlag(t *target) {
+	if t.plain != nil && t.variable.Range == [2]float64{0, 1} && isCodedAs(t.column.Values, 1, 2) {
+		o.report.add(o.codingDecision(t, []string{"2"}, map[string]string{"1": "…", "2": "…"}))
+	}
+}
+
+// codingDecision asks for the meanings of some codes, of which the model lacks those in own. A meaning that is not evident is "…".
+func (o *loader) codingDecision(t *target, own []string, meanings map[string]string) Finding {
+	for text, to := range o.mapping.Recode[t.name] { // a mapping has one line for a variable
+		if _, isAsked := meanings[text]; !isAsked {
+			meanings[text], _ = plainText(to)
+		}
+	}
+	var pairs []string
+	for _, text := range sortedKeys(meanings) {
+		pairs = append(pairs, tomlKey(text)+" = "+tomlText(meanings[text]))
+	}
+
+	levels := t.variable.Levels
+	if levels == nil {
+		levels = []string{"0", "1"}
+	}
+	return Finding{
+		Decide:   true,
+		IsCoding: true,
+		Variable: t.name,
+		Message: fmt.Sprintf("has %s, which the model lacks, so column %q seems to have another coding", words.And(tomlTexts(own)),
+			t.plain.name),
+		Hint: fmt.Sprintf(`say whether each code means %s or missing (""): recode.%s = { %s }`, strings.Join(tomlTexts(levels), ", "),
+			tomlKey(t.name), strings.Join(pairs, ", ")),
+	}
+}
