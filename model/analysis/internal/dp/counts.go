@@ -400,7 +400,7 @@ func (b noisyTable1) describeDeviations(cells []result.Cell) (text string) {
 		text = fmt.Sprintf(" A standard deviation's error from noise (95 %%) is up to %s.", words.And(margins))
 	}
 	if hidden != nil {
-		text += fmt.Sprintf(" Noise hides a standard deviation of %s; it is weaker with a narrower range in the dictionary.", words.And(hidden))
+		text += fmt.Sprintf(" Noise hides a standard deviation of %s; a narrower range in the dictionary may show it.", words.And(hidden))
 	}
 	return text
 }
