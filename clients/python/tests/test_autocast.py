@@ -99,6 +99,10 @@ class OwnAutocast(unittest.TestCase):
                     for weight in reference.parameters():
                         weight.data += 0.5
 
+    @unittest.skipIf(torch.__version__ < "2.6", "it cannot suspend the compiler")
+    def test_a_compiled_forward_is_compared_in_full_precision_too(self):
+        self.assertEqual(differences(torch.compile(InForward(*layers()), backend="aot_eager"), step=plain), "")
+
     def test_a_sum_is_still_no_mean(self):
         found = differences(nn.Sequential(*layers()), step=lambda model, batch: in_step(model, batch) * len(batch[1]))
         self.assertIn("not the weighted mean", found)

@@ -140,7 +140,10 @@ def has_narrow_weights(model: torch.nn.Module) -> bool:
 def full_precision(model: torch.nn.Module) -> Iterator[None]:
     """For comparisons, which the rounding of an autocast would hide. Every autocast converts to float32 instead; switching it off would
     break a step that relies on it to reconcile types. Weights of 16 bits round anyway, and their copies might not fit into memory."""
-    with warnings.catch_warnings(), intercepting_autocast(lambda own: own if has_narrow_weights(model) else torch.float32):
+    # Compiled code has its types built in. The compiler is slow to import, and a program that has not done so has no such code.
+    set_stance = getattr(getattr(torch, "compiler", None), "set_stance", None) if "torch._dynamo" in sys.modules else None
+    eager = set_stance("force_eager") if set_stance else contextlib.nullcontext()
+    with eager, warnings.catch_warnings(), intercepting_autocast(lambda own: own if has_narrow_weights(model) else torch.float32):
         warnings.filterwarnings("ignore", "(?i)in cpu autocast")  # which a checkpoint enters again with that type
         yield
 
