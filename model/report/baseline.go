@@ -85,7 +85,7 @@ func variable(cells []analysis.Cell, groups []string, a analysis.Answer, d *tabl
 			}),
 		}
 		if a.Privacy != nil { // there are no quartiles
-			g[1] = line("  mean's error from noise (95 %)", "", meanMargin)
+			g[1] = line("  their errors from noise (95 %)", "", margins)
 		}
 	} else {
 		g = grid{append([]string{label(name, d) + ", n (%)"}, make([]string, len(groups))...)}
@@ -111,11 +111,16 @@ func variable(cells []analysis.Cell, groups []string, a analysis.Answer, d *tabl
 	return g
 }
 
-func meanMargin(c analysis.Cell) string {
-	if c.MeanMargin == nil || math.IsNaN(float64(*c.MeanMargin)) {
+// margins returns that of the mean, and in brackets that of the standard deviation, as far as they are known.
+func margins(c analysis.Cell) string {
+	isKnown := func(margin *analysis.Number) bool { return margin != nil && !math.IsNaN(float64(*margin)) }
+	switch {
+	case !isKnown(c.MeanMargin):
 		return ""
+	case !isKnown(c.SDMargin):
+		return "±" + digits(*c.MeanMargin, 2)
 	}
-	return "±" + digits(*c.MeanMargin, 2)
+	return "±" + digits(*c.MeanMargin, 2) + " (±" + digits(*c.SDMargin, 2) + ")"
 }
 
 // missingCount writes only an upper limit where noise explains the count.

@@ -58,13 +58,13 @@ func CSV(a analysis.Answer) string {
 				optional(c.Percent), optional(c.Mean), optional(c.SD), optional(c.Q1), optional(c.Median), optional(c.Q3)})
 		}
 		if a.Privacy != nil {
-			g[0] = append(g[0], "missing.limit", "mean.margin")
+			g[0] = append(g[0], "missing.limit", "mean.margin", "sd.margin")
 			for i, c := range a.Table {
 				limit := ""
 				if c.MissingLimit > 0 {
 					limit = c.MissingLimit.String()
 				}
-				g[1+i] = append(g[1+i], limit, optional(c.MeanMargin))
+				g[1+i] = append(g[1+i], limit, optional(c.MeanMargin), optional(c.SDMargin))
 			}
 		}
 	case len(a.Counts) > 0:

@@ -15,7 +15,7 @@ func TestEveryFormOfAPrivateAnswerShowsItsNoise(t *testing.T) {
 	number := func(x analysis.Number) *analysis.Number { return &x }
 	age := func(group string, missing, limit analysis.Count) analysis.Cell {
 		return analysis.Cell{Variable: "age", Group: group, N: 900, Missing: missing, MissingLimit: limit,
-			Mean: number(70), SD: number(11), MeanMargin: number(1.5)}
+			Mean: number(70), SD: number(11), MeanMargin: number(1.5), SDMargin: number(2.5)}
 	}
 	table1 := analysis.Answer{
 		Table: []analysis.Cell{age("no", 0, 61), age("yes", 300, 0), age("", 310, 0)},
@@ -24,7 +24,7 @@ func TestEveryFormOfAPrivateAnswerShowsItsNoise(t *testing.T) {
 	regression := analysis.Answer{Terms: []analysis.Term{{Term: "age", Estimate: 1, StdError: 1, More: &result.Figures{result.Widening: 6}}}}
 
 	for want, a := range map[string]analysis.Answer{
-		"±1.5": table1, "≤61": table1, "×6.00": regression, "epsilon = 3, delta = 1e-05": {Refused: "too few patients"},
+		"±1.5 (±2.5)": table1, "≤61": table1, "×6.00": regression, "epsilon = 3, delta = 1e-05": {Refused: "too few patients"},
 	} {
 		a.Privacy = &privacy.Guarantee{Epsilon: 3, Delta: 1e-5}
 		d := &table.Dictionary{}

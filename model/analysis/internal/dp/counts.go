@@ -373,36 +373,22 @@ func (b noisyTable1) describeNoise(cells []result.Cell, sd float64) string {
 		text += fmt.Sprintf(". Missing values are reported only where they stand out from the noise, which may hide up to %v of a variable",
 			unnoticed)
 	}
-	return text + "." + b.describeDeviations(cells) + " There are no quartiles and no tests."
+	return text + "." + describeHiddenDeviations(cells) + " There are no quartiles and no tests."
 }
 
-// describeDeviations returns sentences, each after a blank, on the errors of the standard deviations and on those that are not given.
-func (b noisyTable1) describeDeviations(cells []result.Cell) (text string) {
-	var margins, hidden []string
-	for _, v := range b.Variables {
-		largest := 0.0
-		for _, c := range cells {
-			switch {
-			case c.Variable != v.Name || c.SDMargin == nil:
-			case math.IsNaN(float64(*c.SDMargin)):
-				hidden = words.Add(hidden, v.Name)
-			default:
-				largest = max(largest, float64(*c.SDMargin))
-			}
-		}
-		if largest > 0 {
-			decimals := max(0, 1-int(math.Floor(math.Log10(largest)))) // for two significant digits
-			margins = append(margins, fmt.Sprintf("%.*f for %s", decimals, largest, v.Name))
+// describeHiddenDeviations returns a blank and a sentence on the standard deviations that are not given, or "".
+func describeHiddenDeviations(cells []result.Cell) string {
+	var hidden []string
+	for _, c := range cells {
+		if c.SDMargin != nil && math.IsNaN(float64(*c.SDMargin)) {
+			hidden = words.Add(hidden, c.Variable)
 		}
 	}
 
-	if margins != nil {
-		text = fmt.Sprintf(" A standard deviation's error from noise (95 %%) is up to %s.", words.And(margins))
+	if hidden == nil {
+		return ""
 	}
-	if hidden != nil {
-		text += fmt.Sprintf(" Noise hides a standard deviation of %s; a narrower range in the dictionary may show it.", words.And(hidden))
-	}
-	return text
+	return fmt.Sprintf(" Noise hides a standard deviation of %s; a narrower range in the dictionary may show it.", words.And(hidden))
 }
 
 // minVarianceScore is the number of standard deviations of its noise from which a variance is reported. With a lower threshold, the
