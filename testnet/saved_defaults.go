@@ -41,6 +41,8 @@ func rulesOf(release string) table.Rules {
 		return 0
 	case node.CompareVersions(release, "0.18.0") < 0:
 		return table.AllDigits
+	case node.CompareVersions(release, "0.19.0") < 0:
+		return table.TickedBoxesAndAllDigits
 	}
 	return table.CurrentRules
 }

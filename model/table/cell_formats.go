@@ -6,7 +6,7 @@ import (
 )
 
 // cellFormats collects evidence on how the cells of a column are written, in a pass over the rows before any value is parsed. Without
-// it, 1,234 could be a thousand or one, and 05/07/2026 could be in May or in July. loader.chooseFormat draws the conclusions.
+// it, 1,234 could be a thousand or one, and 05/07/2026 could be in May or in July. loader.prepareInputs draws the conclusions.
 type cellFormats struct {
 	numbers, dates, texts      int
 	comma, point, ambiguous    int // numbers whose decimal mark is a comma, is a point, or may be either
@@ -257,15 +257,13 @@ func (l *cellFormats) decimalMarkFor(least, most float64, expected byte) byte {
 }
 
 // hasThreeDecimals reports whether numbers have three decimals, such as 7.380 and 7.412, and are not thousands. Thousands differ by
-// a larger ratio than a pH or a specific gravity does, and some numbers among them are below 1000.
-func (l *cellFormats) hasThreeDecimals(maxRatio float64) bool {
-	if len(l.ambiguousSample) == 0 || l.belowThousand > 0 || l.isThousands {
+// a larger ratio than a pH or a specific gravity does, and some numbers among them are below 1000. It disregards that many stray cells.
+func (l *cellFormats) hasThreeDecimals(maxRatio float64, strays int) bool {
+	if len(l.ambiguousSample) == 0 || l.belowThousand > strays || l.isThousands {
 		return false
 	}
-	least, most := l.ambiguousSample[0], l.ambiguousSample[0]
-	for _, x := range l.ambiguousSample {
-		least, most = min(least, x), max(most, x)
-	}
+	sorted := slices.Sorted(slices.Values(l.ambiguousSample))
+	least, most := sorted[strays], sorted[len(sorted)-1-strays]
 	return least > 0 && most < maxRatio*least
 }
 

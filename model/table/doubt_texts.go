@@ -38,8 +38,9 @@ func (o *loader) doubtTexts(t *target, f *Finding) bool {
 	v := t.variable
 	values := unknown + len(t.column.Values) - CountValues(t.column.Values, math.IsNaN)
 	isMost := unknown >= minSharers && 2*unknown > values
-	mayBeGrades := shared != nil && ShortCodes(v.Levels) != nil // further codes beside 0, 1, 2 and 9 matter however few have them
-	isFrequent := oneIn*inShared > values
+	mayBeGrades := shared != nil && ShortCodes(v.Levels) != nil                 // further codes beside 0, 1, 2 and 9 matter however few have them
+	isList := v.Levels == nil && t.plain != nil && o.formats[t.plain.at].isList // with one cell more or less, they might be decimals
+	isFrequent := oneIn*inShared > values || isList
 	if !isMost && !isFrequent && !mayBeGrades || v.NamesOnlyCentres(isMost) {
 		return false
 	}

@@ -20,6 +20,11 @@ type Options struct {
 	AsksDoubts bool
 	// IsUnchecked reads damaged text too, as a snapshot of a release up to 0.17.0 may have it.
 	IsUnchecked bool
+	// GuessedPatient is the column that an import has taken for the patients'. It holds for its snapshot, and for later exports that have it.
+	GuessedPatient string
+	// PredatesGuess says that a snapshot was taken by a release up to 0.18.0. Its test patients were drawn without a guessed column, so only
+	// a private network, which has none, is read with one.
+	PredatesGuess bool
 
 	// HasDot tells a draft that a question takes every variable as an input, as y ~ . does.
 	HasDot bool

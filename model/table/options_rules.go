@@ -12,12 +12,14 @@ const (
 	AllDigits         // a workbook's patients are known by all digits of their numbers, and not by 15
 	TickedBoxes       // lists of codes such as "1,3" are no decimals; this number is for a home that goes on without AllDigits
 	TickedBoxesAndAllDigits
+	ByPolls // no few cells decide a format, and the patients' column is guessed; this number too is for a home without AllDigits
+	ByPollsAndAllDigits
 
-	CurrentRules = TickedBoxesAndAllDigits
+	CurrentRules = ByPollsAndAllDigits
 )
 
 // Lack reports whether r came before a rule was added.
 func (r Rules) Lack(added Rules) bool { return r != 0 && r < added }
 
 // RoundPatients reports whether r knows a workbook's patients by 15 digits of their numbers.
-func (r Rules) RoundPatients() bool { return r.Lack(AllDigits) || r == TickedBoxes }
+func (r Rules) RoundPatients() bool { return r.Lack(AllDigits) || r == TickedBoxes || r == ByPolls }

@@ -15,6 +15,8 @@ type Account struct {
 	Patients int         `json:"patients"`         // fewer than Used where several rows of a patient count
 	Column   string      `json:"column,omitempty"` // that identifies patients; empty if none was found
 	Others   []OtherRows `json:"others"`
+
+	IsGuessed bool `json:"guessed,omitempty"` // neither table.toml nor a known header names Column
 }
 
 // OtherRows are the rows of a file that are left out for one reason.
@@ -82,7 +84,7 @@ func (o *loader) reportRows() {
 	a := &Account{Rows: byRole[roleCounted].rows, Used: r.Rows, Patients: r.Rows, Others: []OtherRows{}}
 	if p := s.patients; p != nil {
 		a.Patients = p.patients
-		a.Column = p.column
+		a.Column, a.IsGuessed = p.column, p.isGuessed
 	}
 
 	var above invalidCells

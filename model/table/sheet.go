@@ -49,7 +49,7 @@ type sheet struct {
 	sharers  *patientIndex // counts the patients who share a text; it differs from patients only in a listing
 	findings []Finding     // about the file as a whole
 
-	recordNumbers []*recordNumber
+	declined *patientIndex // the guess that a snapshot does without: see [Options.PredatesGuess]
 
 	classes  []*class        // of a listing
 	doubtful map[string]bool // folded names of those classes that could be patients
@@ -67,7 +67,7 @@ type sheet struct {
 // newSheet finds out how a file is written and which of its rows are patients, as far as the mapping does not say so.
 func newSheet(data []byte, m *Mapping) (*sheet, error) { return newSheetFor(data, m, nil) }
 
-// newSheetFor is newSheet with a dictionary, which may be nil, to choose among a workbook's sheets.
+// newSheetFor is newSheet with a dictionary, which may be nil, to choose among a workbook's sheets and to find the patients' column.
 func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 	// forListing drops the file's name and the layout, which the classes below need.
 	given := m
@@ -88,7 +88,7 @@ func newSheetFor(data []byte, m *Mapping, d *Dictionary) (*sheet, error) {
 	}
 
 	s.interruption = given.Options.interruption
-	err = s.classifyRows(m)
+	err = s.classifyRows(m, d)
 	s.sharers = s.patients
 	if err == nil && given.IsListing() {
 		err = s.findClasses(given)

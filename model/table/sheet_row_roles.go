@@ -40,16 +40,13 @@ const (
 )
 
 // classifyRows reads all rows once and gives each its role.
-func (s *sheet) classifyRows(m *Mapping) error {
+func (s *sheet) classifyRows(m *Mapping, d *Dictionary) error {
 	candidates, err := s.patientCandidates(m)
 	if err != nil {
 		return err
 	}
 	for _, c := range candidates {
 		c.isRounded = s.roundsPatients(m, c.at)
-	}
-	if !m.Options.isNew {
-		s.recordNumbers = s.recordNumberCandidates()
 	}
 
 	// Whether a row is a total or a remark shows only in comparison with the others. So this pass gives provisional roles, and keeps the
@@ -84,9 +81,6 @@ func (s *sheet) classifyRows(m *Mapping) error {
 				c.add(cells)
 			}
 		}
-		for _, c := range s.recordNumbers {
-			c.add(cells)
-		}
 		if role != roleCounted {
 			continue
 		}
@@ -113,7 +107,15 @@ func (s *sheet) classifyRows(m *Mapping) error {
 		s.markSummaries(suspects, last)
 	}
 
-	s.choosePatients(m, candidates)
+	s.patients = s.choosePatients(m, candidates)
+	switch guess, tolerance := s.guessPatients(m, d), m.Options.Tolerance; {
+	case guess == nil:
+	case m.Options.PredatesGuess && (tolerance == nil || !tolerance.IsPrivate):
+		s.declined = guess
+	default:
+		s.patients = guess
+	}
+	s.markRepeats(m)
 	s.rows = s.count(roleCounted) + s.count(roleMerged)
 	return nil
 }

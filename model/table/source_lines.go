@@ -18,6 +18,8 @@ type Lines struct {
 	Separator byte
 	Names     []string // of the columns; numbers where the file has none
 	Rows      []Line
+
+	GuessedPatient string // the column that identifies patients, if neither table.toml nor a known header names it
 }
 
 // Line is a row of a file.
@@ -46,7 +48,7 @@ func ReadFirstLines(data []byte, m *Mapping, rows int) (*Lines, error) {
 		return nil, err
 	}
 
-	l := &Lines{Head: s.textBetween(position{line: 1}, s.start), Separator: s.separator, Names: s.names}
+	l := &Lines{Head: s.textBetween(position{line: 1}, s.start), Separator: s.separator, Names: s.names, GuessedPatient: s.patients.guessed()}
 	reader := s.readFrom(s.body)
 	for _, role := range s.roles[:min(len(s.roles), rows)] {
 		from := reader.position()

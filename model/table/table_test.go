@@ -81,7 +81,7 @@ func TestFindings(t *testing.T) {
 			`noted    x  1 row of column "y" hold a number that means missing in the dictionary`},
 		"nothing comes": {number, "column.x = '1/y'", "y\n0\n5",
 			"noted    x  cannot be computed, such as a division by 0, in 1 row: no value there (line 2)"},
-		"two marks": {number, "", "x;y\n1,5;1\n2,5;2\n3.5;3", "decide   x  the value in 1 row is not a number (line 4)"},
+		"two marks": {number, "decimal = ','", "x;y\n1,5;1\n2,5;2\n3.5;3", "decide   x  the value in 1 row is not a number (line 4)"},
 		"damage":    {category, "", "x,y\nmale,M\ufffdller", "1 characters could not be read and are �"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -60,6 +60,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 		m := *t.seen
 		m.Stored = t.storage()
 		m.Options.RoundsPatients = t.roundsPatients
+		m.Options.GuessedPatient, m.Options.PredatesGuess = t.Cut.Patient, t.Cut.Reader < guessingReader
 		return &m, nil
 	}
 	m, err := table.ReadMapping(filepath.Join(t.Folder, table.MappingFile))
@@ -69,6 +70,7 @@ func (t Table) Mapping() (*table.Mapping, error) {
 	m.Files = t.Cut.Files
 	m.Options.Rules = t.rules
 	m.Options.RoundsPatients = t.roundsPatients
+	m.Options.GuessedPatient, m.Options.PredatesGuess = t.Cut.Patient, t.Cut.Reader < guessingReader
 	m.Stored = t.storage()
 	// The copy replaces the source that table.toml names. Release 0.1.0 wrote cutRows itself, and always in UTF-8.
 	m.File = t.File
@@ -329,7 +331,7 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 	if err != nil {
 		return t, false, err
 	}
-	e, err := newExport(mappings.Choice{Mapping: m}, rows, summary)
+	e, err := newExport(home, mappings.Choice{Mapping: m}, rows, summary)
 	if err != nil {
 		return t, false, err
 	}
@@ -343,7 +345,7 @@ func Look(ctx context.Context, home, study string, m *table.Mapping) (t Table, b
 
 	// Rows that the home has already are read by the rules of the release that took their snapshot.
 	if latest, wrong := openSnapshot(home, all.Latest[name]); wrong == nil && latest.holds(e.rows) {
-		a.Table.Cut.Reader = latest.Cut.Reader
+		a.Table.Cut.Reader, a.Table.Cut.Patient = latest.Cut.Reader, latest.Cut.Patient
 	}
 	a.Table.seen = m
 	a.Table.home = home
@@ -388,7 +390,7 @@ func (t Table) Begin(study string) error {
 	if _, err := os.Stat(filepath.Join(study, tableFile)); errors.Is(err, fs.ErrNotExist) {
 		rules := table.CurrentRules
 		if t.roundsPatients() {
-			rules = table.TickedBoxes
+			rules = table.ByPolls
 		}
 		if err := durable.WriteFile(filepath.Join(study, readerFile), fmt.Append(nil, int(rules)), 0o600); err != nil {
 			return err

@@ -112,6 +112,9 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	if err != nil {
 		return nil, err
 	}
+	if keeper.patient != "" {
+		keys["patient"] = keeper.patient
+	}
 
 	p := &Parts{Names: a.names, Note: a.note}
 	var files []durable.File

@@ -19,6 +19,7 @@ type formatKeeper struct {
 	whole      *table.Table
 	variables  []string // that must read alike; nil: all
 	candidates []formats
+	patient    string // the column that was guessed to identify patients, of whom too few may return in a part
 }
 
 // formats has values for the keys decimal and dates of a table.toml. An empty one is guessed.
@@ -41,6 +42,9 @@ func newFormatKeeper(ctx context.Context, m *table.Mapping, d *table.Dictionary,
 	ofStudy.decimal, ofStudy.dates = report.Formats()
 
 	k.whole = whole
+	if report.Account.IsGuessed {
+		k.patient = report.Account.Column
+	}
 	k.candidates = []formats{ofAll, {dates: ofAll.dates}, ofStudy}
 	return k, nil
 }

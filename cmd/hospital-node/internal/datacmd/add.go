@@ -38,6 +38,8 @@ type dataAddReport struct {
 	Dropped string `json:"dropped_mapping,omitempty"` // why that of the last import no longer does
 	Edited  bool   `json:"changed_mapping,omitempty"` // the file of the reused mapping has changed since
 
+	Guessed string `json:"guessed_patient,omitempty"` // the column that is taken to identify patients, if no name says so
+
 	Folder *table.FolderSummary `json:"folder,omitempty"` // of a folder of images
 	Cohort *budget.Declaration  `json:"cohort,omitempty"` // with --new-patients
 }
@@ -129,6 +131,7 @@ func addData(ctx context.Context, a *cli.App, f *dataAddFlags) (*dataAddReport, 
 	r.Cut = added.Table.Cut.Date
 	r.New = added.New
 	r.Changed = added.Changes.All
+	r.Guessed = added.Table.Cut.Patient
 	r.Folder = added.Folder
 	r.Cohort = cohort
 	r.Reused = added.Reused
@@ -143,6 +146,11 @@ func addData(ctx context.Context, a *cli.App, f *dataAddFlags) (*dataAddReport, 
 	printMapping(a, added.Mapping)
 	if encoding := added.Table.Cut.Encoding; encoding != "" {
 		a.Printf("Text without a byte order mark is read as %s, until --encoding names another encoding.\n", encoding)
+	}
+
+	if r.Guessed != "" {
+		a.Printf("The column %s is taken to identify patients, in later exports too. In table.toml, patient = \"…\" names another, or "+
+			"\"none\".\n", table.OneLine(r.Guessed))
 	}
 
 	printCohort(a, cohort)

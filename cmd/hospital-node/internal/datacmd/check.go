@@ -218,6 +218,7 @@ func chooseMapping(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Mappi
 	}
 	if err == nil && last.Mapping != nil {
 		choice.Mapping.Options.RoundsPatients = last.Mapping.Options.RoundsPatients
+		choice.Mapping.Options.GuessedPatient = last.Mapping.Options.GuessedPatient
 	}
 	return choice.Mapping, err
 }
