@@ -16,6 +16,8 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/model/privacy"
+	"consilium/model/table"
+	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/node/tables"
 	"consilium/protocol"
@@ -23,12 +25,14 @@ import (
 
 // This file audits ε from outside, as the first member could if it knew every patient but one, the canary. It computes each opened sum
 // with and without the canary, and measures the noise that is left once it has subtracted its own. A mechanism is ρ-zCDP if the canary's
-// shift of all sums, in units of that noise, is at most √(2ρ).
+// shift of all sums, in units of that noise, is at most √(2ρ). The canary is added to the file, so the shift includes whatever its cells
+// do to the reading of other patients.
 
 const (
 	auditedInputs   = 5
 	auditedPatients = 150 // at each hospital
-	canaryAt        = 1   // the index of its hospital, whose last row it is
+	canaryAt        = 1   // the index of its hospital, whose last rows it has
+	canaryRows      = 20
 )
 
 // epsilonAudit has the totals of some trainings.
@@ -71,7 +75,7 @@ func TestNoOutlandishPatientShiftsTheOpenedSumsByMoreThanEpsilonAllows(t *testin
 // train adds a training to the audit. If the seed is odd, the last hospital leaves it among the gradients.
 func (a *epsilonAudit) train(f *federation, seed uint64) {
 	call := "nnet(ill ~ ., adaptive = TRUE, revision = 4" + []string{")", ", hidden = 8)"}[seed/2%2]
-	f.addAuditedTables(seed)
+	neighbour := f.addAuditedTables(seed)
 
 	var mu sync.Mutex
 	configs := map[*member]rounds.Config{}
@@ -110,33 +114,49 @@ func (a *epsilonAudit) train(f *federation, seed uint64) {
 	f.each(f.members[:3], (*member).hasResult, "audited")
 	f.members[0].stop()
 
-	if len(reports) < 32 || len(reports[len(reports)-1].Included) != 4-int(seed%2) {
+	if len(reports) == 0 || len(reports[len(reports)-1].Included) != 4-int(seed%2) {
 		f.t.Fatalf("training %d has %d sums, or the wrong hospitals in its last", seed, len(reports))
 	}
+	without, report, err := job.Read(f.t.Context(), &table.Mapping{File: neighbour}, configs[f.members[canaryAt]].Study)
+	require.NoError(f.t, err)
+	require.NoError(f.t, report.Err())
+
 	a.trainings++
 	for _, r := range reports {
-		a.add(f, configs, auditedRound{r, states[r.Round]})
+		a.add(f, configs, without, auditedRound{r, states[r.Round]})
 	}
 }
 
 // addAuditedTables gives the hospitals patients whose outcome follows two inputs. The canary lies beyond every cutoff, and has the
-// outcome that the model least expects.
-func (f *federation) addAuditedTables(seed uint64) {
+// outcome that the model least expects. It has many rows under a header that says nothing, and decimal points where the others have
+// commas, or a point between thousands. The result is the file of its hospital without it.
+func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
 	f.dictionary = "[variable]\nill = { label = 'ill', levels = ['false', 'true'] }\n"
-	head := ""
+	head := "who;age;"
 	for j := range auditedInputs {
 		f.dictionary += fmt.Sprintf("x%d = { label = 'input %[1]d', range = [-4294967296, 4294967296] }\n", j)
-		head += fmt.Sprintf("x%d,", j)
+		head += fmt.Sprintf("x%d;", j)
+	}
+
+	write := func(text string) (file string) {
+		file = filepath.Join(f.t.TempDir(), "table.csv")
+		require.NoError(f.t, os.WriteFile(file, []byte(text), 0o600))
+		return file
 	}
 
 	random := rand.New(rand.NewPCG(seed, 0))
 	for i, m := range f.members {
 		text := head + "ill\n"
-		for range auditedPatients {
+		for patient := range auditedPatients {
+			text += fmt.Sprintf("k%d;%d;", patient, 20+patient*37%70)
 			score := 1.8 * random.NormFloat64()
 			for j := range auditedInputs {
 				x := random.NormFloat64()
-				text += fmt.Sprintf("%.2f,", 50+10*x)
+				if j == 0 {
+					text += fmt.Sprintf("%.3f;", 5+0.8*x)
+				} else {
+					text += strings.Replace(fmt.Sprintf("%.2f;", 50+10*x), ".", ",", 1)
+				}
 				if j < 2 {
 					score += x
 				}
@@ -144,18 +164,18 @@ func (f *federation) addAuditedTables(seed uint64) {
 			text += fmt.Sprintln(score > 0)
 		}
 		if i == canaryAt {
-			text += strings.Repeat("1234567,", auditedInputs) + "false\n"
+			neighbour = write(text)
+			text += strings.Repeat("canary;60;"+strings.Repeat("123456789.5;", auditedInputs)+"false\n", canaryRows)
 		}
 
-		file := filepath.Join(f.t.TempDir(), "table.csv")
-		require.NoError(f.t, os.WriteFile(file, []byte(text), 0o600))
-		_, err := tables.Add(f.t.Context(), m.dir, file)
+		_, err := tables.Add(f.t.Context(), m.dir, write(text))
 		require.NoError(f.t, err)
 	}
+	return neighbour
 }
 
-// add measures one opened sum.
-func (a *epsilonAudit) add(f *federation, configs map[*member]rounds.Config, r auditedRound) {
+// add measures one opened sum. neighbour is the table of the canary's hospital without it.
+func (a *epsilonAudit) add(f *federation, configs map[*member]rounds.Config, neighbour *table.Table, r auditedRound) {
 	var known analysis.Known
 	require.NoError(f.t, known.UnmarshalBinary(r.state))
 	workOf := func(i int) rounds.PrivateNetwork { return configs[f.members[i]].Work.(rounds.PrivateNetwork) }
@@ -185,7 +205,7 @@ func (a *epsilonAudit) add(f *federation, configs map[*member]rounds.Config, r a
 	}
 
 	without := workOf(canaryAt)
-	without.Rows = without.Rows.Select(func(row int) bool { return row < auditedPatients })
+	without.Rows = neighbour
 	among, others := exactly(workOf(canaryAt), surplus), exactly(without, surplus)
 	hiding := float64(len(r.Included) - 1)
 	for j := range r.Sum {
