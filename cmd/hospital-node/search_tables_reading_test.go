@@ -46,7 +46,7 @@ func (e *episode) checkDemo(arguments ...string) error {
 	// A demo pools the hospitals' texts, so only its forecast can notice that one of them has words or columns of its own.
 	warnings := func() string { return strings.Join(d.foretell(e.t.Context()).warnings, "\n") }
 	for site, rows := range m.Tables {
-		if err := e.compare(rows, e.Rows(site), warnings); err != nil {
+		if err := cmp.Or(e.checkPatients(rows, site), e.compare(rows, e.Rows(site), warnings)); err != nil {
 			return onPath(fmt.Sprint("hospital ", site), err)
 		}
 	}
@@ -89,7 +89,7 @@ func (e *episode) checkRespelling(s *study.Study) error {
 var wholeAtEnd = regexp.MustCompile(` (\d+)$`)
 
 // mappingLine matches a complete line of table.toml in a hint.
-var mappingLine = regexp.MustCompile(`recode\.\S+ = \{[^…]*?\}|decimal = "."|patient = "MRD N.\."|column\.\S+ = "[^…"]+"`)
+var mappingLine = regexp.MustCompile(`recode\.\S+ = \{[^…]*?\}|decimal = "."|column\.\S+ = "[^…"]+"`)
 
 // checkNode reads a hospital's table by the text of a table.toml. It follows the advice of a refusal, which must give the true values too.
 func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
@@ -101,11 +101,8 @@ func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
 	if err != nil {
 		return err
 	}
-	if patients := rows.CountPatients(nil); report.Err() == nil && (patients != rows.Rows) != (site > 0 && site == e.RepeatsAt) {
-		return fmt.Errorf("%d rows count as %d patients", rows.Rows, patients)
-	}
 	if report.Err() == nil {
-		return cmp.Or(checkColumnsAreDistinct(s, report), e.compare(rows, e.Rows(site), nil))
+		return cmp.Or(checkColumnsAreDistinct(s, report), e.checkPatients(rows, site), e.compare(rows, e.Rows(site), nil))
 	}
 
 	advised := mapping
@@ -122,6 +119,15 @@ func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
 		return err
 	}
 	return onPath("with "+strings.TrimSpace(advised[len(mapping):]), e.checkNode(s, site, advised))
+}
+
+// checkPatients checks that a hospital has fewer patients than rows exactly if some have returned.
+func (e *episode) checkPatients(rows *table.Table, site int) error {
+	haveReturned := site > 0 && site == e.RepeatsAt && !e.HasPatientID
+	if patients := rows.CountPatients(nil); (patients != rows.Rows) != haveReturned {
+		return fmt.Errorf("%d rows count as %d patients", rows.Rows, patients)
+	}
+	return nil
 }
 
 func checkColumnsAreDistinct(s *study.Study, report *table.Report) error {
@@ -166,7 +172,7 @@ func (e *episode) checkParts(s *study.Study, pooled string) error {
 		if report.Err() != nil {
 			return e.judgeRefusal(report.Err())
 		}
-		if err := e.compare(rows, e.Rows(site), nil); err != nil {
+		if err := cmp.Or(e.checkPatients(rows, site), e.compare(rows, e.Rows(site), nil)); err != nil {
 			return err
 		}
 	}

@@ -54,6 +54,9 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(1, []string{"silent-unit", "privacy"})
 	s.play(1, []string{"coded-gaps", "privacy"})
 	s.play(812093611, []string{"other-unit", "german"})
+	s.play(1, []string{"hand-typed", "privacy"})
+	s.play(1, []string{"visits", "privacy"})
+	s.play(1, []string{"readmissions", "facilities"})
 }
 
 func TestDrawnTablesAreRead(t *testing.T) {

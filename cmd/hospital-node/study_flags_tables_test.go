@@ -92,21 +92,14 @@ func TestAPersonDecidesWhatACellMeans(t *testing.T) {
 		t.Errorf("a draft has the refused column:\n%s", drafts)
 	}
 
-	const patient = `patient = "MRD No."`
-	send := regexp.MustCompile(`study propose ask-.*`).FindString(drafted)
-	w.expect(w.run(exitFailed, send), patient)
-	for _, hospital := range []string{"aachen", "bern"} {
-		w.write(hospital+".toml", fmt.Sprintf("file = '%s.csv'\n%s", hospital, patient))
-		w.run(exitOK, fmt.Sprintf("data add %s.toml --home testnet/%[1]s", hospital))
-	}
-
-	w.run(exitOK, send)
+	w.expect(w.run(exitOK, "data add bern.csv --home testnet/bern"), "190 patients", "The column MRD No. is taken to identify patients")
+	w.run(exitOK, regexp.MustCompile(`study propose ask-.*`).FindString(drafted))
 	name := w.latestStudy("testnet/chur", 1)
 	const limit = `recode.stay = { ">30" = 31 }`
-	w.expect(w.run(exitFailed, "study approve --exact --home testnet/chur "+name), limit, "another coding", patient)
+	w.expect(w.run(exitFailed, "study approve --exact --home testnet/chur "+name), limit, "another coding")
 	w.expect(w.run(exitOK, "data describe chur.csv --home testnet/chur --out mapped --study "+name), limit)
 
-	w.write("chur.toml", "file = 'chur.csv'\nrecode.shock = { 1 = '0', 2 = '1' }\n"+limit+"\n"+patient)
+	w.write("chur.toml", "file = 'chur.csv'\nrecode.shock = { 1 = '0', 2 = '1' }\n"+limit)
 	w.run(exitOK, "data add chur.toml --home testnet/chur")
 	w.approveAndWatch(1)
 

@@ -32,6 +32,7 @@ var inputTraits = map[string]trait{
 	"shock-liver": shockLiver,
 	"outlier":     outlier,
 	"limit":       limitOfDetection,
+	"hand-typed":  handTyped,
 
 	"constant":         doubtful(choice("version", "%.0f", 2)),
 	"constant-text":    doubtful(levels("consent", "given")),
@@ -56,6 +57,7 @@ var inputTraits = map[string]trait{
 	"script":        levels("severity", "轻|中|重"),
 	"letters":       levels("lobe", "F|N|T"),
 	"many-levels":   levels("clinic", "A|B|C|D|E|F|G|H|I"),
+	"facilities":    levels("Facility Id", "11|14|17|23|29|31|38|42|47|55"),
 	"diagnoses":     levels("diag_1", "250|428|486|786"),
 	"coded-types":   levels("admission_type_id", "1|2|3|6"),
 	"alleles":       alleles,
@@ -219,6 +221,22 @@ func alleles(w *World) {
 func outlier(w *World) {
 	numbers("lactate", "%.1f", func(w *World, _ int) float64 { return w.logNormal(0.5, 0.4) })(w)
 	w.last().Values[w.random.IntN(len(w.sites))] = pick(w, 180., 25000)
+}
+
+// handTyped adds numbers such as 4.250 beside a partner's decimal commas. One of them is written with a decimal point.
+func handTyped(w *World) {
+	normal("ntprobnp", 4200, 700, "%.0f")(w)
+	site := w.partner()
+	s := &w.Styles[site]
+	s.separator, s.hasDecimalComma, s.groupsThousands = ";", true, true
+
+	typed := w.last().Values[w.Rows(site)[0]]
+	w.last().cellAt[site] = func(x float64) string {
+		if x != typed {
+			return ""
+		}
+		return fmt.Sprintf("%.1f", x)
+	}
 }
 
 // carriers adds a marker that is tiny in all but 3 % of the patients.

@@ -1,6 +1,7 @@
 package drawn
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -24,7 +25,7 @@ var tableTraits = map[string]trait{
 	"outcome-twin":   outcomeWithTwin("Finding (day 1)", "Finding (day 30)"),
 	"outcome-name":   outcomeWithTwin("Status (before)", "status"),
 
-	"patient-id":   identifiers("patient_id", "%d"),
+	"patient-id":   patientNumbers("patient_id", "%d"),
 	"remarks":      identifiers("remark", "seen in room Q%d"),
 	"family-names": familyNames,
 	"row-numbers":  other("id", func(_ *World, row int) string { return fmt.Sprint(row + 1) }),
@@ -34,6 +35,7 @@ var tableTraits = map[string]trait{
 	"workbook":     workbook,
 	"long-numbers": longPatientNumbers,
 	"readmissions": readmissions,
+	"visits":       visits,
 
 	"semicolons":      style(func(s *Style) { s.separator, s.hasDecimalComma = ";", true }),
 	"bare-semicolons": bareSemicolons,
@@ -158,21 +160,43 @@ func workbook(w *World) {
 
 // longPatientNumbers adds numbers that differ only in digits which a workbook need not keep.
 func longPatientNumbers(w *World) {
-	identifiers("subject_id", "202601010%d")(w)
+	patientNumbers("subject_id", "202601010%d")(w)
 	w.doubt(w.last())
 	asWorkbook(w)
 }
 
-// readmissions adds the numbers of records under a header that no reader knows. Some of a partner's patients have two rows.
+// readmissions adds the numbers of medical records. Some of a partner's patients have two rows.
 func readmissions(w *World) {
-	w.RepeatsAt = w.partner()
+	w.RepeatsAt = cmp.Or(w.RepeatsAt, w.partner())
 	other("MRD No.", func(w *World, row int) string {
 		if w.sites[row] == w.RepeatsAt && row%10 == 1 {
 			row--
 		}
 		return fmt.Sprint("R-", 40000+row)
 	})(w)
-	w.doubt(w.last())
+	w.IsApproximate = true
+}
+
+// visits adds the patients' labels under a header that says nothing. Some of a partner's patients have two rows, which agree in age and sex.
+func visits(w *World) {
+	w.RepeatsAt = cmp.Or(w.RepeatsAt, w.partner())
+	other("COH", func(w *World, row int) string {
+		if w.sites[row] == w.RepeatsAt && row%4 == 1 {
+			for _, c := range []*Column{w.Columns[0], w.Columns[2]} {
+				c.Values[row] = c.Values[row-1]
+			}
+			row--
+		}
+		return fmt.Sprint("C", 90000+row)
+	})(w)
+	w.IsApproximate = true
+}
+
+func patientNumbers(header, format string) trait {
+	return func(w *World) {
+		identifiers(header, format)(w)
+		w.HasPatientID = true
+	}
 }
 
 // bareSemicolons gives the marker three decimals, and a partner semicolons without a decimal comma.

@@ -78,6 +78,7 @@ type World struct {
 	HasDictionary bool     // the rehearsal gets the first hospital's draft, instead of making its own
 	IsApproximate bool     // the manual does not promise the model of [World.Fit]
 	RepeatsAt     int      // the partner whose record numbers repeat, or 0
+	HasPatientID  bool     // a known header names the patients, whatever other columns repeat
 	Secrets       []string // texts that identify people
 
 	sites []int     // by row
