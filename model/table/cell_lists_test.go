@@ -2,6 +2,7 @@ package table
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -24,6 +25,17 @@ func TestTickedBoxesAreNoDecimals(t *testing.T) {
 		if got := typeOf(d.Find("x")); got != c.want {
 			t.Errorf("%+v: got a %s", c, got)
 		}
+	}
+}
+
+func TestANumberWithAFewTickedBoxesIsAskedAbout(t *testing.T) {
+	rows := invent("bmi,x", 200, func(row int) string { return fmt.Sprintf(`25.5,"%s"`, inTurn(strings.Repeat("1|2|3|", 10)+"1,3|2,3")(row)) })
+	d, m := parse(t, "[variable]\nx = { range = [0, 5] }", "")
+	m.Options = Options{AsksDoubts: true, Tolerance: &Tolerance{}}
+	_, report, err := Read([]byte(rows), m, d)
+	require.NoError(t, err)
+	if report.Err() == nil {
+		t.Errorf("cells that may be decimals count as missing without a question: %s", report.Text(false))
 	}
 }
 

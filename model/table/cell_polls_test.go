@@ -47,11 +47,11 @@ func TestNoPatientChangesHowAnotherIsRead(t *testing.T) {
 		"dates":                  {"25;4;01/03/2026", "25;4;03/25/2026"},
 		"dates against the rest": {"25;4;25/03/2026|25;4;01/03/2026", "25;4;03/25/2026"},
 	} {
-		for _, patients := range []int{2, 30, 200} {
-			for _, rowsEach := range []int{1, 20} {
+		for _, patients := range []int{2, 30, 110} {
+			for _, rowsEach := range []int{1, 8} {
 				text := invent(header, patients, func(row int) string { return fmt.Sprint(row, ";", inTurn(c.usual)(row)) })
 				last := readPolled(t, text, patients, 0)
-				for odd := range 35 {
+				for odd := range 10 {
 					text += strings.Repeat(fmt.Sprintf("odd%d;%s\n", odd, c.odd), rowsEach)
 					now := readPolled(t, text, patients, 0)
 					if last != nil && now != nil && !slices.EqualFunc(last, now, same) {

@@ -79,7 +79,9 @@ func wholeNumber(cell []byte) (x int, ok bool) {
 func (s *sheet) guessPatients(m *Mapping, d *Dictionary) *patientIndex {
 	known := s.patients
 	switch {
-	case m.Patient != "", m.Options.Rules.Lack(ByPolls), known != nil && (!known.ambiguous || known.repeats()):
+	case m.Patient != "", m.Options.Rules.Lack(ByPolls), known != nil && !known.ambiguous:
+		return nil
+	case known.repeats() && m.Options.GuessedPatient == "": // one repeated id must not undo what an import has settled
 		return nil
 	case m.Options.isNew && m.Row != rowMerge: // new patients are scored row by row
 		return nil
@@ -115,6 +117,9 @@ func (s *sheet) guessPatients(m *Mapping, d *Dictionary) *patientIndex {
 
 	all = slices.DeleteFunc(all, func(c *keyColumn) bool {
 		c.count(s.roles)
+		if known != nil && known.patients < c.patients {
+			return true
+		}
 		return c != settled && !(c.repeats() && 2*c.unnamed <= c.rows && c.joinsPatients(s.roles, traits))
 	})
 	if len(all) == 0 {

@@ -77,6 +77,17 @@ func replaceHeader(text, header string) string {
 	return header + "\n" + rows
 }
 
+func TestARepeatedIDDoesNotUndoASettledColumn(t *testing.T) {
+	text := invent("id,who,crp", 60, func(i int) string { return fmt.Sprint(max(i, 1), ",k", i/3, ",1") })
+	d, m := parse(t, crpOnly, "row = 'all'")
+	m.Options.GuessedPatient = "who"
+	_, report, err := Read([]byte(text), m, d)
+	require.NoError(t, err)
+	if report.Account.Patients != 20 {
+		t.Errorf("got %s, want 20 patients", report.Account)
+	}
+}
+
 func TestASnapshotKeepsItsPatients(t *testing.T) {
 	private := &Tolerance{IsPrivate: true}
 	for name, c := range map[string]struct {
