@@ -56,6 +56,7 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(812093611, []string{"other-unit", "german"})
 	s.play(1, []string{"hand-typed", "privacy"})
 	s.play(1, []string{"visits", "privacy"})
+	s.play(101, []string{"visits"}) // a patient is at two hospitals
 	s.play(1, []string{"readmissions", "facilities"})
 }
 

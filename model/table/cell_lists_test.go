@@ -29,7 +29,9 @@ func TestTickedBoxesAreNoDecimals(t *testing.T) {
 }
 
 func TestANumberWithAFewTickedBoxesIsAskedAbout(t *testing.T) {
-	rows := invent("bmi,x", 200, func(row int) string { return fmt.Sprintf(`25.5,"%s"`, inTurn(strings.Repeat("1|2|3|", 10)+"1,3|2,3")(row)) })
+	rows := invent("bmi,x", 200, func(row int) string {
+		return fmt.Sprintf(`25.5,"%s"`, inTurn(strings.Repeat("1|2|3|", 10)+"1,3|2,3")(row))
+	})
 	d, m := parse(t, "[variable]\nx = { range = [0, 5] }", "")
 	m.Options = Options{AsksDoubts: true, Tolerance: &Tolerance{}}
 	_, report, err := Read([]byte(rows), m, d)

@@ -47,11 +47,12 @@ type keyColumn struct {
 	patientIndex
 	isDeclared bool
 	isKey      bool     // its header is an identifier's
+	mark       byte     // decimal
 	order      []uint64 // by row below the names: the cell's number, or else a hash
 }
 
 func (s *sheet) keyColumn(at int) *keyColumn {
-	c := &keyColumn{patientIndex: patientIndex{at: at, column: s.names[at], ambiguous: true, isGuessed: true}}
+	c := &keyColumn{patientIndex: patientIndex{at: at, column: s.names[at], ambiguous: true, isGuessed: true}, mark: s.usualMark()}
 	c.isDeclared = recordName.MatchString(wordsOf(c.column))
 	c.isKey = isKeyName(c.column)
 	return c
@@ -61,18 +62,17 @@ func (c *keyColumn) add(cells [][]byte) {
 	c.patientIndex.add(cells)
 	order := c.keys[len(c.keys)-1] * mixer
 	if order != 0 {
-		if x, isWhole := wholeNumber(trim(cells[c.at])); isWhole {
-			order = uint64(x)
+		if x, isWhole := c.wholeNumber(trim(cells[c.at])); isWhole {
+			order = math.Float64bits(x)
 		}
 	}
 	c.order = append(c.order, order)
 }
 
-// wholeNumber reads digits, which pandas follows by ".0" in a column with gaps.
-func wholeNumber(cell []byte) (x int, ok bool) {
-	cell = bytes.TrimSuffix(cell, []byte(".0"))
-	x = parseDigits(cell)
-	return x, x >= 0 && len(cell) > 0 && len(cell) <= 18 // which fit an int64
+// wholeNumber also reads 5007.0 and 5,007, as pandas and Excel may write a serial number.
+func (c *keyColumn) wholeNumber(cell []byte) (x float64, ok bool) {
+	x, ok = parseAnyNumber(cell, c.mark)
+	return x, ok && x >= 0 && x == math.Trunc(x)
 }
 
 // guessPatients looks for the patients' column, unless a header has named it. d may be nil.
@@ -197,8 +197,8 @@ func (c *keyColumn) holdsKeys(values map[string]bool) bool {
 	var formats cellFormats
 	measured := 0
 	for text := range values {
-		if x, isWhole := wholeNumber([]byte(text)); isWhole {
-			numbers = append(numbers, float64(x))
+		if x, isWhole := c.wholeNumber([]byte(text)); isWhole {
+			numbers = append(numbers, x)
 			formats.addInteger([]byte(text))
 		} else if measuredText.MatchString(text) {
 			measured++

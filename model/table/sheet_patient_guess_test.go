@@ -43,6 +43,7 @@ func TestPatientsAreFoundUnderAnUnknownHeader(t *testing.T) {
 	}{
 		"serial numbers":           {visits("COHKEY", serial, thrice), "", "", 200},
 		"from one":                 {visits("nn", func(p person) any { return p.number + 1 }, thrice), "", "", 200},
+		"with thousands":           {visits("nn", func(p person) any { return fmt.Sprintf(`"5,%03d"`, 3*p.number) }, thrice), "", "", 200},
 		"labels":                   {visits("who", token, func(row int) int { return row % 200 }), "", "", 200},
 		"beside numbers of rows":   {invent("id,who,sex,crp", 600, func(i int) string { return fmt.Sprint(i, ",k", i/3, ",", i/3%7%2, ",1") }), "", "", 200},
 		"one patient of many rows": {visits("who", token, oneReturns), "", "", 451},

@@ -55,7 +55,7 @@ func (c *Cohort) assignByColumn(ctx context.Context, file string, about Asked, h
 	}
 
 	clusters, _ := clustersOf(about.Questions)
-	if !keepsTogether(groupRows(c.Tables[0], true, clusters), a.owners) {
+	if !keepsTogether(groupRows(c.Tables[0], column.patient != "", clusters), a.owners) {
 		return nil, c.sharedGroupError(clusters, column.patient, about.Split)
 	}
 

@@ -27,7 +27,7 @@ func compareSites(a, b site) int {
 type siteColumn struct {
 	variable *table.Variable
 	rows     []site
-	patient  string // the table's column that identifies patients, if any
+	patient  string // the table's column that identifies patients, unless it is a guess or there is none
 }
 
 // readSites reads the column about.Split. It does without the study's dictionary, which seldom has such a variable, and keeps the rare
@@ -55,7 +55,10 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 		return nil, fmt.Errorf("split: %w", err)
 	}
 
-	column := &siteColumn{variable: v, patient: report.Account.Column}
+	column := &siteColumn{variable: v}
+	if !report.Account.IsGuessed { // a guess refuses no table: each site then counts its own rows of a patient, as its node would
+		column.patient = report.Account.Column
+	}
 	keepsSpelling := len(cells) == len(values)
 	for row, value := range values {
 		s := site{rank: value, text: strconv.FormatFloat(value, 'f', -1, 64)}
