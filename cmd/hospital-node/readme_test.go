@@ -56,8 +56,8 @@ func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
 	shown := strings.TrimSpace(strings.Split(section, "```")[3])
 	w.expect(printed, shown[:strings.LastIndex(shown, "\n")], "killed in phase describe of training round 5", "back before training round 9")
 
-	// A demo's noise is fresh, so this bound only says that the hospitals gain. Package reference measures the AUC with fixed noise.
-	if got := figuresAfter(t, printed, `all together, private +2,000 +\S+ +(\S+)`)[0]; !(got > 0.86) {
+	// A demo's noise is fresh, so this bound only says that the median hospital gains. Package reference measures the AUC with fixed noise.
+	if got := figuresAfter(t, printed, `all together, private +2,000 +\S+ +(\S+)`)[0]; !(got > 0.92) {
 		t.Errorf("the private network has an AUC of %v", got)
 	}
 }

@@ -53,6 +53,8 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(242, []string{"many-levels", "many-gaps", "privacy"})
 	s.play(1, []string{"silent-unit", "privacy"})
 	s.play(1, []string{"coded-gaps", "privacy"})
+	s.play(1, []string{"strays"})
+	s.play(1, []string{"strays", "event-0-1"})
 	s.play(812093611, []string{"other-unit", "german"})
 	s.play(1, []string{"hand-typed", "privacy"})
 	s.play(1, []string{"visits", "privacy"})

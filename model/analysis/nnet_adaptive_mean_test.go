@@ -124,6 +124,30 @@ func TestTheMeanRiskIsThatOfTheRowsThatRemain(t *testing.T) {
 	}
 }
 
+// This search draws the traits by which a mean risk has gone wrong: several rows, a hospital that is unlike the others, and its absence.
+func TestDrawnFederationsKeepTheirMeanRisk(t *testing.T) {
+	long.SkipIfShort(t)
+	for seed := range long.Seeds(t, 4, 40) {
+		random := rand.New(rand.NewPCG(seed, 6))
+		others := site{rows: 2000, logOdds: -1 - 1.5*random.Float64(), ventilated: 0.1, readmits: random.IntN(2) == 0}
+		first := others
+		first.rows = 500 + random.IntN(4000)
+		first.ventilated = 0.6 * random.Float64()
+		leavesAt := []int{0, 5, 23}[random.IntN(3)]
+		if leavesAt == 5 { // only then may the model differ from all patients' for what its inputs do not explain
+			first.logOdds += 2*random.Float64() - 1
+		}
+
+		a, tables := trainSites(t, "back", []site{first, others, others, others}, seed, leavesAt)
+		if leavesAt > 0 {
+			tables = tables[1:]
+		}
+		if predicted, observed := meanPrediction(a, tables...); !(math.Abs(predicted/observed-1) <= long.Tolerance(0.12, 0.2)) {
+			t.Errorf("seed %d, with %+v leaving %+v at %d: the mean risk is %.3f, want %.3f", seed, first, others, leavesAt, predicted, observed)
+		}
+	}
+}
+
 // The gradients have fitted the intercept to all hospitals. The few who are left for the last sums must not take it over.
 func TestALateAbsenceLeavesTheRisksToAll(t *testing.T) {
 	long.SkipIfShort(t)

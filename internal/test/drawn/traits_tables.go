@@ -55,6 +55,7 @@ var tableTraits = map[string]trait{
 var flagTraits = map[string]trait{
 	"network":    approximate("--model", "mlp"),
 	"privacy":    privacy,
+	"strays":     strayOutcomes,
 	"dictionary": func(w *World) { w.HasDictionary, w.IsApproximate = true, true },
 	"without":    without,
 	"absence": func(w *World) {
@@ -232,6 +233,23 @@ func approximate(flags ...string) trait {
 func privacy(w *World) {
 	if w.Kind != Survival { // which is refused
 		approximate("--privacy", "8")(w)
+	}
+}
+
+// strayOutcomes is privacy, with eight cells of the proposer's binary outcome that are neither of its values.
+func strayOutcomes(w *World) {
+	privacy(w)
+	c := w.Having(Outcome)[0]
+	if w.Kind != Event || w.IsEvent != nil || c.Doubt != "" || slices.ContainsFunc(c.Values, math.IsNaN) {
+		return
+	}
+
+	c.gapAt[0] = "U"
+	if c.Levels == nil {
+		c.gapAt[0] = "9"
+	}
+	for _, row := range w.Rows(0)[:8] {
+		c.Values[row] = math.NaN()
 	}
 }
 
