@@ -36,6 +36,7 @@ func TestPatientsAreFoundUnderAnUnknownHeader(t *testing.T) {
 	oneReturns := func(row int) int { return min(row, 450) }
 	pairs := func(p person) any { return 7000 + p.number%500 } // which join different patients
 	hormone := func(p person) any { return map[string]int{"F": 20, "M": 70}[p.sex] + p.draw.IntN(50) }
+	numbered := invent("id,who,sex,crp", 600, func(i int) string { return fmt.Sprint(i, ",k", i/3, ",", i/3%7%2, ",1") })
 
 	for name, c := range map[string]struct {
 		text, dictionary, mapping string
@@ -45,7 +46,7 @@ func TestPatientsAreFoundUnderAnUnknownHeader(t *testing.T) {
 		"from one":                 {visits("nn", func(p person) any { return p.number + 1 }, thrice), "", "", 200},
 		"with thousands":           {visits("nn", func(p person) any { return fmt.Sprintf(`"5,%03d"`, 3*p.number) }, thrice), "", "", 200},
 		"labels":                   {visits("who", token, func(row int) int { return row % 200 }), "", "", 200},
-		"beside numbers of rows":   {invent("id,who,sex,crp", 600, func(i int) string { return fmt.Sprint(i, ",k", i/3, ",", i/3%7%2, ",1") }), "", "", 200},
+		"beside numbers of rows":   {numbered, "", "", 200},
 		"one patient of many rows": {visits("who", token, oneReturns), "", "", 451},
 		"a record's number":        {visits("MRD No.", pairs, once), "", "", 500},
 		"declared":                 {visits("who", pairs, once), "\nwho = { identifier = true }", "", 500},

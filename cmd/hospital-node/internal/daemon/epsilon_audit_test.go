@@ -128,8 +128,8 @@ func (a *epsilonAudit) train(f *federation, seed uint64) {
 }
 
 // addAuditedTables gives the hospitals patients whose outcome follows two inputs. The canary lies beyond every cutoff, and has the
-// outcome that the model least expects. It has many rows under a header that says nothing, and decimal points where the others have
-// commas, or a point between thousands. The result is the file of its hospital without it.
+// outcome that the model least expects. It has many rows under a header that says nothing, and a decimal point where the others have
+// one between thousands. The result is the file of its hospital without it.
 func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
 	f.dictionary = "[variable]\nill = { label = 'ill', levels = ['false', 'true'] }\n"
 	head := "who;age;"
@@ -165,7 +165,7 @@ func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
 		}
 		if i == canaryAt {
 			neighbour = write(text)
-			text += strings.Repeat("canary;60;"+strings.Repeat("123456789.5;", auditedInputs)+"false\n", canaryRows)
+			text += strings.Repeat("canary;60;123456789.5;"+strings.Repeat("123456789,5;", auditedInputs-1)+"false\n", canaryRows)
 		}
 
 		_, err := tables.Add(f.t.Context(), m.dir, write(text))
