@@ -74,7 +74,7 @@ func TestNoOutlandishPatientShiftsTheOpenedSumsByMoreThanEpsilonAllows(t *testin
 
 // train adds a training to the audit. If the seed is odd, the last hospital leaves it among the gradients.
 func (a *epsilonAudit) train(f *federation, seed uint64) {
-	call := "nnet(ill ~ ., adaptive = TRUE, revision = 4" + []string{")", ", hidden = 8)"}[seed/2%2]
+	call := "nnet(ill ~ ., adaptive = TRUE, revision = 5" + []string{")", ", hidden = 8)"}[seed/2%2]
 	neighbour := f.addAuditedTables(seed)
 
 	var mu sync.Mutex
@@ -114,7 +114,7 @@ func (a *epsilonAudit) train(f *federation, seed uint64) {
 	f.each(f.members[:3], (*member).hasResult, "audited")
 	f.members[0].stop()
 
-	if len(reports) == 0 || len(reports[len(reports)-1].Included) != 4-int(seed%2) {
+	if len(reports) < 32 || len(reports[len(reports)-1].Included) != 4-int(seed%2) {
 		f.t.Fatalf("training %d has %d sums, or the wrong hospitals in its last", seed, len(reports))
 	}
 	without, report, err := job.Read(f.t.Context(), &table.Mapping{File: neighbour}, configs[f.members[canaryAt]].Study)
