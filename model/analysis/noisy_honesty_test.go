@@ -159,7 +159,7 @@ func TestANoisyStandardDeviationIsWithinItsMarginOrHidden(t *testing.T) {
 		for seed := range uint64(runs) {
 			a := askNoisy(t, noise, tables, seed, question(t, "table1(marker)", Context{Dictionary: d}))[0]
 			got, margin := float64(*a.Table[0].SD), float64(*a.Table[0].SDMargin)
-			if math.IsNaN(got) != math.IsNaN(margin) || math.IsNaN(got) != strings.Contains(a.Note, "deviation of marker") {
+			if math.IsNaN(got) != math.IsNaN(margin) || math.IsNaN(got) != strings.Contains(a.Note, "deviations of marker") {
 				t.Fatalf("the note on %.0f ± %.0f is %q", got, margin, a.Note)
 			}
 			if math.IsNaN(got) {

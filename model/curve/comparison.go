@@ -117,11 +117,15 @@ func (r Report) comparison() *Comparison {
 	return r.Own[0].Comparison
 }
 
-// Benefit says whether joining has helped this hospital. It returns nil without a Comparison.
+// ComparesAUCs reports whether [Report.Benefit] is about a binary outcome.
+func (r Report) ComparesAUCs() bool { return r.comparison() != nil }
+
+// Benefit says whether joining has helped this hospital, and begins with a plain answer. It returns nil unless the hospital has trained a
+// question's network alone.
 func (r Report) Benefit() []string {
 	c := r.comparison()
 	if c == nil {
-		return nil
+		return r.compareErrors()
 	}
 	if r.Estimated == nil {
 		return r.describeComparison(c, "test patients")
@@ -138,22 +142,29 @@ func (r Report) Benefit() []string {
 	return sentences
 }
 
+// These formats begin with the hospital's name.
+const (
+	mayHaveHelped = "Joining may have helped %s, but the gain is not certain."
+	noDifference  = "Joining has made no clear difference to %s."
+	bothFigures   = "At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s."
+)
+
 func (r Report) describeComparison(c *Comparison, patients string) []string {
 	own := r.Own[0]
 	name := words.Name(own.Hospital)
-	const both = "At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s."
 	if _, hasAUC := own.Alone["auc"]; !hasAUC {
 		return []string{
 			fmt.Sprintf("%s has too few %s to tell whether joining has helped.", name, patients),
-			fmt.Sprintf(both, name, "a loss", Format(At(own.Points, r.Chosen).Metrics, "loss"), Format(own.Alone, "loss")),
+			fmt.Sprintf(bothFigures, name, "a loss", Format(At(own.Points, r.Chosen).Metrics, "loss"), Format(own.Alone, "loss")),
 			"Lower is better. There is no AUC, since under five " + patients + " here have the event, or lack it.",
 		}
 	}
 
-	figures := fmt.Sprintf(both, name, "an AUC", formatValue(c.AUC), Format(own.Alone, "auc"))
-	gain := fmt.Sprintf("The gain is %.3f (95 %% interval %.3f to %.3f).", c.Difference, c.Interval[0], c.Interval[1])
+	figures := fmt.Sprintf(bothFigures, name, "an AUC", formatValue(c.AUC), Format(own.Alone, "auc"))
+	rounded := func(x float64) float64 { return math.Round(1000*x)/1000 + 0 } // the sum turns −0 into 0
+	gain := fmt.Sprintf("The gain is %.3f (95 %% interval %.3f to %.3f).", rounded(c.Difference), rounded(c.Interval[0]), rounded(c.Interval[1]))
 	if c.Dependent {
-		gain = fmt.Sprintf("The gain of %.3f has no interval, because some patients have several rows.", c.Difference)
+		gain = fmt.Sprintf("The gain of %.3f has no interval, because some patients have several rows.", rounded(c.Difference))
 	}
 	return []string{fmt.Sprintf(r.verdict(c), name), figures, gain}
 }
@@ -172,9 +183,38 @@ func (r Report) verdict(c *Comparison) string {
 	case c.Interval[1] <= -least:
 		return "Joining has not helped %s: its own model is better here."
 	case c.Difference > 0:
-		return "Joining may have helped %s, but the gain is not certain."
+		return mayHaveHelped
 	}
-	return "Joining has made no clear difference to %s."
+	return noDifference
+}
+
+// leastRelativeGain is the smallest part by which two losses or squared errors must differ to matter.
+const leastRelativeGain = 0.02
+
+// compareErrors is Benefit for a number or several classes. It has no interval.
+func (r Report) compareErrors() []string {
+	if len(r.Own) != 1 || r.Question == 0 {
+		return nil
+	}
+	own, name := r.Own[0], words.Name(r.Own[0].Hospital)
+	metric, label := "loss", "a loss"
+	if _, isNumber := own.Alone["mse"]; isNumber {
+		metric, label = "mse", "a mean squared error"
+	}
+	joint := At(own.Points, r.Chosen).Metrics
+	ratio := joint[metric] / own.Alone[metric]
+	if !(ratio > 0 && ratio <= math.MaxFloat64) {
+		return nil
+	}
+
+	verdict := noDifference
+	if ratio < 1-leastRelativeGain {
+		verdict = mayHaveHelped
+	} else if ratio > 1+leastRelativeGain {
+		verdict = "Joining may not have helped %s: its own model is ahead here."
+	}
+	figures := fmt.Sprintf(bothFigures, name, label, Format(joint, metric), Format(own.Alone, metric))
+	return []string{fmt.Sprintf(verdict, name), figures, "Lower is better."}
 }
 
 // aucRow returns the row of a table of figures that has the AUCs of a comparison, or nil.

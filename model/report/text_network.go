@@ -68,7 +68,7 @@ func noisyFigures(a analysis.Answer) string {
 
 	figures := listGlance(a)
 	if within, has := a.Glance["within"]; has {
-		figures = append(figures, fmt.Sprintf("off by less than %s for %.0f %% of the patients (a constant: %.0f %%)",
+		figures = append(figures, fmt.Sprintf("off by less than %s for %.0f %% of the patients (one typical value for all: %.0f %%)",
 			words.Significant(float64(a.Glance["tolerance"]), 3), 100*within, 100*a.Glance["within.constant"]))
 	}
 	if figures == nil {

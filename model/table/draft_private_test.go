@@ -20,6 +20,9 @@ func TestAThirdClassNeedsAsManyPatientsAsALevel(t *testing.T) {
 		{"N", "Y", "U", 100, 8, []string{"N", "Y"}},
 		{"N", "Y", "U", 9, 8, []string{"N", "Y"}},
 		{"0", "1", "9", 100, 8, []string{"0", "1"}},
+		{"0", "1", "9", 100, 30, []string{"0", "1"}},
+		{"no", "yes", "unknown", 100, 30, []string{"no", "yes"}},
+		{"N", "Y", "U", 100, 30, []string{"N", "Y"}},
 		{"0", "1", "2", 100, 3, []string{"0", "1"}},
 		{"0", "1", "2", 100, 8, nil}, // a count
 		{"1", "2", "-1", 100, 8, []string{"1", "2"}},

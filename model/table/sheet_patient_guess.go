@@ -236,10 +236,20 @@ type trait struct {
 }
 
 func (s *sheet) traits() (all []*trait) {
-	isSex := make([]bool, len(s.names))
-	s.sample(s.start, minToJudge, func(cells [][]byte) {
-		for at, cell := range cells[:min(len(cells), len(isSex))] {
-			isSex[at] = isSex[at] || len(trim(cell)) > 1 && areSynonyms(string(trim(cell)), "female")
+	// Whatever its header, a column of the two sexes is one. A third letter shows other codes, among which M may be "moderate".
+	const female, male, other = 1, 2, 4
+	found := make([]int, len(s.names))
+	s.sample(s.start, 10*minToJudge, func(cells [][]byte) {
+		for at, cell := range cells[:min(len(cells), len(found))] {
+			switch cell = trim(cell); {
+			case len(cell) == 0 || len(cell) > len("maennlich") || cell[0] < 'A':
+			case areSynonyms(string(cell), "female"):
+				found[at] |= female
+			case areSynonyms(string(cell), "male"):
+				found[at] |= male
+			case len(cell) == 1:
+				found[at] |= other
+			}
 		}
 	})
 
@@ -247,7 +257,7 @@ func (s *sheet) traits() (all []*trait) {
 		words := wordsOf(header)
 		_, unit := LabelAndUnit(header)
 		isAge := ageName.MatchString(words) && !notInYears.MatchString(words+" "+strings.ToLower(unit))
-		if (isAge || isSex[at] || traitName.MatchString(words)) && len(all) < maxTraits {
+		if (isAge || found[at] == female|male || traitName.MatchString(words)) && len(all) < maxTraits {
 			all = append(all, &trait{at: at, isAge: isAge})
 		}
 	}

@@ -46,6 +46,7 @@ func TestPatientsAreFoundUnderAnUnknownHeader(t *testing.T) {
 		"from one":                 {visits("nn", func(p person) any { return p.number + 1 }, thrice), "", "", 200},
 		"with thousands":           {visits("nn", func(p person) any { return fmt.Sprintf(`"5,%03d"`, 3*p.number) }, thrice), "", "", 200},
 		"labels":                   {visits("who", token, func(row int) int { return row % 200 }), "", "", 200},
+		"under nameless headers":   {replaceHeader(visits("who", token, thrice), "v1,v2,v3,crp"), "", "", 200},
 		"beside numbers of rows":   {numbered, "", "", 200},
 		"one patient of many rows": {visits("who", token, oneReturns), "", "", 451},
 		"a record's number":        {visits("MRD No.", pairs, once), "", "", 500},

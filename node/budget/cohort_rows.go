@@ -51,7 +51,11 @@ func hashRows(ctx context.Context, home string, m *table.Mapping) (members, erro
 	}
 	var columns []int
 	for at, name := range lines.Names {
-		if name != "" && !strings.EqualFold(name, report.Account.Column) { // a column without a name numbers the rows
+		// A column without a name numbers the rows, and a constant one may have the export's date.
+		differs := func(line table.Line) bool {
+			return at < len(line.Cells) && !bytes.Equal(line.Cells[at], lines.Rows[0].Cells[at])
+		}
+		if name != "" && !strings.EqualFold(name, report.Account.Column) && slices.ContainsFunc(lines.Rows, differs) {
 			columns = append(columns, at)
 		}
 	}

@@ -45,6 +45,7 @@ func TestNewPseudonymsGetNoNewBudget(t *testing.T) {
 	}
 	for name, text := range map[string]string{
 		"all": header + export("b", 0, 200, possible), "a tenth": header + export("b", 180, 380, possible), "in other columns": moved,
+		"with the export's year": strings.Replace(strings.ReplaceAll(moved, "\n", ",2027\n"), "2027", "Export", 1),
 	} {
 		if _, err := h.loadText(text, true); err == nil || !strings.Contains(err.Error(), "under other identifiers") {
 			t.Errorf("%s: %v", name, err)

@@ -124,7 +124,7 @@ func verdictsOf(answers []analysis.Answer, trainings []curve.Report) (all []verd
 			continue
 		}
 		a := answers[r.Question-1].Protected()
-		v := verdictView{report.Summary(a), r.Omissions(), r.Benefit(), a.Glance["auc"] > 0 || r.Benefit() != nil}
+		v := verdictView{report.Summary(a), r.Omissions(), r.Benefit(), a.Glance["auc"] > 0 || r.ComparesAUCs()}
 		if v.Summary != nil || v.Benefit != nil {
 			all = append(all, v)
 		}

@@ -15,7 +15,6 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 
 	"consilium/internal/base/durable"
-	"consilium/node"
 	"consilium/node/driver/attendance"
 	"consilium/node/migrate"
 	"consilium/node/results/resultdir"
@@ -186,15 +185,10 @@ func (s *Service) fetchResults(ctx context.Context) {
 	}
 }
 
-// FinalState returns the state in which a home's study has finished, given its hash.
-func FinalState(home, study string) ([]byte, error) {
-	var hash protocol.Hash
-	if err := hash.UnmarshalText([]byte(study)); err != nil {
-		return nil, err
-	}
-
+// FinalState returns the state in which a study has finished, given its folder in a home. It returns nil if there is none.
+func FinalState(dir string) ([]byte, error) {
 	var r result
-	err := durable.ReadJSON(filepath.Join(node.StudyDir(home, hash), studyfiles.ResultFile), &r)
+	err := durable.ReadJSON(filepath.Join(dir, studyfiles.ResultFile), &r)
 	return r.State, err
 }
 

@@ -20,9 +20,11 @@ type Table struct {
 	Note    string
 }
 
+type metric struct{ name, label string }
+
 // metrics are the columns that a table can have.
-var metrics = []struct{ name, label string }{
-	{"accuracy", "accuracy"}, {"auc", "AUC"}, {"concordance", "concordance"}, {"mse", "MSE"}, {"r.squared", "R²"},
+var metrics = []metric{
+	{"loss", "loss"}, {"accuracy", "accuracy"}, {"auc", "AUC"}, {"concordance", "concordance"}, {"mse", "MSE"}, {"r.squared", "R²"},
 }
 
 // Study is a finished training of a single question's network.
@@ -49,17 +51,16 @@ func (s Study) Table(joint curve.Point, b *reference.NetworkBaselines) Table {
 	}
 
 	t := Table{Rows: [][]string{{"", unit + "s"}}}
-	measured := slices.DeleteFunc(slices.Clone(metrics), func(m struct{ name, label string }) bool {
-		_, isMeasured := joint.Metrics[m.name]
-		return !isMeasured
-	})
-	for _, metric := range measured {
-		t.Rows[0] = append(t.Rows[0], metric.label)
+	has := func(name string) bool { _, isMeasured := joint.Metrics[name]; return isMeasured }
+	needsLoss := has("accuracy") && !has("auc") // always naming the commonest of several classes has about the same accuracy
+	measured := slices.DeleteFunc(slices.Clone(metrics), func(m metric) bool { return !has(m.name) || m.name == "loss" && !needsLoss })
+	for _, m := range measured {
+		t.Rows[0] = append(t.Rows[0], m.label)
 	}
 	add := func(name string, model curve.Point) {
 		row := []string{name, words.Thousands(model.Examples)}
-		for _, metric := range measured {
-			row = append(row, curve.Format(model.Metrics, metric.name))
+		for _, m := range measured {
+			row = append(row, curve.Format(model.Metrics, m.name))
 		}
 		t.Rows = append(t.Rows, row)
 	}

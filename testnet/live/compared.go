@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"time"
 
 	"consilium/model/curve"
+	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/roster"
 	"consilium/node/rounds"
@@ -28,6 +30,7 @@ var errNoNetwork = errors.New("only an nnet is compared with each hospital alone
 // compared is that comparison for one study.
 type compared struct {
 	hash   string
+	folder protocol.Hash    // names the study's folder in each home
 	study  comparison.Study // without a network if there is none to compare
 	curves *ownCurves       // nil if it has none
 
@@ -37,15 +40,15 @@ type compared struct {
 
 // readNetwork makes p.compared that of a study, and reports whether that has a network to compare. Without one the page shows the joint
 // curve only. The nodes' logs have the reason if a table is at fault.
-func (p *poller) readNetwork(ctx context.Context, node *service.Client, hash string, question int) bool {
+func (p *poller) readNetwork(ctx context.Context, client *service.Client, hash string, question int) bool {
 	if p.compared == nil || p.compared.hash != hash {
-		files, err := node.Files(ctx, hash)
+		files, err := client.Files(ctx, hash)
 		if err != nil {
 			return false
 		}
 
 		c := &compared{hash: hash}
-		if c.study, err = p.readStudy(ctx, files, question); err == nil {
+		if p.readStudy(ctx, c, files, question) == nil {
 			c.curves = newOwnCurves(c.study)
 		}
 		if ctx.Err() != nil { // the next poll tries again
@@ -56,7 +59,8 @@ func (p *poller) readNetwork(ctx context.Context, node *service.Client, hash str
 	return p.compared.study.Network != nil
 }
 
-func (p *poller) readStudy(ctx context.Context, files map[string][]byte, question int) (comparison.Study, error) {
+// readStudy completes a comparison that has only its hash.
+func (p *poller) readStudy(ctx context.Context, c *compared, files map[string][]byte, question int) error {
 	s, err := study.Parse(files[proposal.StudyFile], func(name string) ([]byte, error) {
 		if text, found := files[name]; found {
 			return text, nil
@@ -64,18 +68,24 @@ func (p *poller) readStudy(ctx context.Context, files map[string][]byte, questio
 		return nil, fs.ErrNotExist
 	})
 	if err != nil {
-		return comparison.Study{}, err
+		return err
 	}
+	var id protocol.Hash
 	members, err := p.federation.Roster()
-	if err != nil {
-		return comparison.Study{}, err
+	if err := cmp.Or(err, id.UnmarshalText([]byte(c.hash))); err != nil {
+		return err
 	}
+	if err := s.Propose(id); err != nil {
+		return err
+	}
+	c.folder = s.Hash()
 
 	var homes []string
 	for _, m := range p.federation.Members() {
 		homes = append(homes, m.Home)
 	}
-	return readHomes(ctx, members, homes, s, question)
+	c.study, err = readHomes(ctx, members, homes, s, question)
+	return err
 }
 
 // readHomes reads each home's table as its node does. question is the network's number in the study, from 1.
@@ -141,8 +151,8 @@ func (p *poller) tableOf(ctx context.Context, home string) *comparison.Table {
 	}
 
 	s := c.study
-	state, err := service.FinalState(home, c.hash)
-	if err != nil || s.State.UnmarshalBinary(state) != nil { // the next poll may ask another home
+	state, err := service.FinalState(node.StudyDir(home, c.folder))
+	if state == nil || err != nil || s.State.UnmarshalBinary(state) != nil { // the next poll may ask another home
 		return nil
 	}
 

@@ -71,21 +71,7 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 }
 
 // describeGain compares a network with the one that the reporting hospital has trained alone. It returns "" if there is none.
-func describeGain(r curve.Report) string {
-	if benefit := r.Benefit(); benefit != nil {
-		return strings.Join(benefit, " ")
-	}
-
-	const metric = "accuracy" // of more than two classes
-	for _, own := range r.Own {
-		joint := curve.At(own.Points, r.Chosen).Metrics
-		if own.Alone != nil && joint != nil {
-			return fmt.Sprintf("On its own test patients, %s gets an %s of %s with this model, and %s if it trains alone.",
-				words.Name(own.Hospital), metric, curve.Format(joint, metric), curve.Format(own.Alone, metric))
-		}
-	}
-	return ""
-}
+func describeGain(r curve.Report) string { return strings.Join(r.Benefit(), " ") }
 
 // addAnswers counts the refusals, and completes the command that predicts for each model.
 func (r *result) addAnswers(answers []answer, predict string) {

@@ -47,13 +47,19 @@ func TestNoFaultHasTheButtonOfAPace(t *testing.T) {
 }
 
 func TestAResultSaysWhetherJoiningHasHelped(t *testing.T) {
-	own := curve.Own{Hospital: "north", Points: []curve.Point{{Round: 3, Metrics: map[string]float64{"accuracy": 0.8}}}}
+	own := curve.Own{Hospital: "north", Points: []curve.Point{{Round: 3, Metrics: map[string]float64{"loss": 0.6, "mse": 40}}}}
 	if got := describeGain(curve.Report{Chosen: 3, Own: []curve.Own{own}}); got != "" {
 		t.Errorf("without a model of its own: %s", got)
 	}
 
-	own.Alone = map[string]float64{"accuracy": 0.7}
-	expectAll(t, describeGain(curve.Report{Chosen: 3, Own: []curve.Own{own}}), "North gets an accuracy of 0.800 with this model, and 0.700 if")
+	for want, alone := range map[string]map[string]float64{
+		"may have helped North, but the gain is not certain. At North the joint model has a loss of 0.600": {"loss": 0.7},
+		"no clear difference to North. At North the joint model has a mean squared error of 40":            {"mse": 40.1},
+		"may not have helped North": {"mse": 30},
+	} {
+		own.Alone = alone
+		expectAll(t, describeGain(curve.Report{Question: 1, Chosen: 3, Own: []curve.Own{own}}), want)
+	}
 
 	own.Alone["auc"] = 0.75
 	own.Comparison = &curve.Comparison{AUC: 0.85, Difference: 0.1, Interval: [2]float64{0.02, 0.18}}

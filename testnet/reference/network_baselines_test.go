@@ -1,4 +1,4 @@
-package reference_test
+package reference
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
 	"consilium/testnet/cohort"
-	"consilium/testnet/reference"
 )
 
 func TestBaselinesLearnFromTheirPatientsUntilTheyAreInterrupted(t *testing.T) {
@@ -21,7 +20,7 @@ func TestBaselinesLearnFromTheirPatientsUntilTheyAreInterrupted(t *testing.T) {
 		q, err := analysis.Ask(call, analysis.Context{Dictionary: c.Dictionary, Private: isPrivate})
 		require.NoError(t, err)
 
-		b, err := reference.CompareNetwork(t.Context(), analysis.Together{q}, c.Tables)
+		b, err := CompareNetwork(t.Context(), analysis.Together{q}, c.Tables)
 		require.NoError(t, err)
 		examples := 0
 		for _, alone := range b.Alone {
@@ -34,7 +33,7 @@ func TestBaselinesLearnFromTheirPatientsUntilTheyAreInterrupted(t *testing.T) {
 			t.Errorf("%s learns alone from %d patients in all, and pooled has %+v", call, examples, b.Pooled)
 		}
 
-		if b, err := reference.CompareNetwork(interrupted, analysis.Together{q}, c.Tables); !errors.Is(err, context.Canceled) || b.Pooled.Tested > 0 {
+		if b, err := CompareNetwork(interrupted, analysis.Together{q}, c.Tables); !errors.Is(err, context.Canceled) || b.Pooled.Tested > 0 {
 			t.Errorf("%s has %+v and %v after an interruption, want no model", call, b.Pooled, err)
 		}
 	}

@@ -22,7 +22,7 @@ type source struct {
 	centre    string // the column that divides it
 	hospitals string // its value for each, of which the first proposes
 	without   string // later columns, identifiers and diagnosis codes; A..B stands for those from A to B
-	patient   string // only a patient's first row is kept
+	patient   string // usually only a patient's first row is kept
 }
 
 var sources = map[string]source{
@@ -84,7 +84,10 @@ func readCells(t *testing.T, text []byte) (header []string, rows [][]string) {
 	return rows[0], rows[1:]
 }
 
-func (k task) read(t *testing.T) (c cohort) {
+func (k task) read(t *testing.T) cohort { return k.readRows(t, false) }
+
+// readRows keeps a patient's further rows on request, and then the patients' column.
+func (k task) readRows(t *testing.T, keepsAll bool) (c cohort) {
 	file := filepath.Join(os.Getenv("CONSILIUM_DATA"), "centres", k.source+".csv.xz")
 	if _, err := os.Stat(file); err != nil {
 		t.Skipf("no real table here: docs/reference/performance.md names the source of %s", file)
@@ -103,7 +106,7 @@ func (k task) read(t *testing.T) (c cohort) {
 	}
 	var inputs []int
 	for j, name := range header {
-		if isInput(j) {
+		if isInput(j) || keepsAll && s.patient != "" && j == patient {
 			inputs = append(inputs, j)
 			c.header = append(c.header, name)
 		}
@@ -114,7 +117,7 @@ func (k task) read(t *testing.T) (c cohort) {
 	c.hospitals = make([][][]string, len(centres))
 	seen := map[string]bool{}
 	for _, row := range rows {
-		if s.patient != "" {
+		if s.patient != "" && !keepsAll {
 			if seen[row[patient]] {
 				continue
 			}

@@ -123,20 +123,28 @@ func (r reading) trainExactly(t *testing.T, tables ...*table.Table) *fitted.Mode
 	return nil
 }
 
-// trainPrivately returns the model at ε = 3, or nil if it is refused. Each sum has the noise that nodes add, which suffices if one member
-// subtracts its own. The largest hospital misses so many gradients from the fifth on.
+// trainPrivately returns the model at ε = 3, or nil if it is refused. The largest hospital misses so many gradients from the fifth on.
 func (r reading) trainPrivately(t *testing.T, tables []*table.Table, seed, missed int) *fitted.Model {
+	largest := slices.MaxFunc(tables, func(a, b *table.Table) int { return a.Rows - b.Rows })
+	network, known := r.sumPrivately(t, tables, seed, largest, missed)
+	return network.Answer(known)[0].Model
+}
+
+// sumPrivately returns the final state, when a hospital has missed so many sums from the fifth gradient on. Each sum has the noise that
+// nodes add, which suffices if one member subtracts its own.
+func (r reading) sumPrivately(t *testing.T, tables []*table.Table, seed int, absent *table.Table, missed int) (analysis.Together, analysis.Known) {
 	smallest := max(3, len(tables)-1)
 	n, err := r.ask(t, analysis.Context{Private: true}).WithSampling(privacy.Settings{Epsilon: 3, Delta: 1e-5, Noises: smallest - 1}, len(tables))
 	require.NoError(t, err)
 	n.SetSmallest(smallest)
-	largest := slices.MaxFunc(tables, func(a, b *table.Table) int { return a.Rows - b.Rows })
 
 	known := analysis.Known{}
+	isPastFifth := false
 	for round := 0; n.Next(known) > 0; round++ {
 		present := slices.Clone(tables)
-		if step := n.Questions().TrainingRound(known); step >= 5 && step < 5+missed {
-			present = slices.DeleteFunc(present, func(rows *table.Table) bool { return rows == largest })
+		if isPastFifth = isPastFifth || n.Questions().TrainingRound(known) == 5; isPastFifth && missed > 0 {
+			missed--
+			present = slices.DeleteFunc(present, func(rows *table.Table) bool { return rows == absent })
 		}
 
 		sum := make([]int64, n.Next(known))
@@ -150,7 +158,7 @@ func (r reading) trainPrivately(t *testing.T, tables []*table.Table, seed, misse
 		known, err = n.Take(known, sum)
 		require.NoError(t, err)
 	}
-	return n.Questions().Answer(known)[0].Model
+	return n.Questions(), known
 }
 
 func predict(m *fitted.Model, test []*table.Table) (predicted, observed []float64) {
@@ -226,13 +234,15 @@ func (k task) measure(t *testing.T, splits int) figures {
 
 			judge := func(name string, r reading) (own float64) {
 				train, test := r.split(fold, patients)
-				m := r.trainPrivately(t, train, fold, 0)
+				network, known := r.sumPrivately(t, train, fold, nil, 0)
+				m := network.Answer(known)[0].Model
 				own = auc(m, test)
 				f.add(name+": AUC less the exact one", own-pooled)
 				f.add(name+": AUC less the median hospital's", own-median(alone))
 				f.add(name+": refused", indicator(m == nil))
 				if m != nil {
 					f.add(name+": calibration slope", calibrationSlope(m, test))
+					f.add(name+": AUC as if left out, less the true one", network.EvaluatePooled(known, train...)[0].Metrics["auc"]-own)
 				}
 				return own
 			}
@@ -279,6 +289,9 @@ func TestThePrivateDefaultMeetsItsTargetsOnRealCentres(t *testing.T) {
 		if gaps := byTask[name+": AUC less the exact one"]; !(median(gaps) >= -0.01) || !(slices.Min(gaps) >= -0.03) {
 			t.Errorf("%s: the AUCs less the exact ones are %.3f, want a median of at least -0.01, and none below -0.03", name, gaps)
 		}
+		if optimism := stat.Mean(byTask[name+": AUC as if left out, less the true one"], nil); !(math.Abs(optimism) <= 0.01) {
+			t.Errorf("%s: without each patient's own influence the AUC is off by %+.3f on average, want at most 0.01", name, optimism)
+		}
 		if wins := countPositive(byTask[name+": AUC less the median hospital's"]); 5*wins < 4*len(tasks) {
 			t.Errorf("%s beats the median hospital in %d of %d tasks, want four in five", name, wins, len(tasks))
 		}
@@ -288,6 +301,28 @@ func TestThePrivateDefaultMeetsItsTargetsOnRealCentres(t *testing.T) {
 	}
 	if cost := median(byTask["cost of an absence"]); !(cost <= 0.01) {
 		t.Errorf("an absence costs an AUC of %.3f in the median, want at most 0.01", cost)
+	}
+}
+
+func TestThePrivateDefaultKeepsTheRateOfTheHospitalsThatRemain(t *testing.T) {
+	const allSums = 99
+	for _, k := range []task{binaryTasks[9], binaryTasks[11], binaryTasks[14]} { // the last two have several rows for a patient
+		r := k.readRows(t, true).read(t, outcome.Request{IsPrivate: true})
+		for h, gone := range r.tables {
+			remaining := slices.Concat(r.tables[:h], r.tables[h+1:])
+			var ratios []float64
+			for seed := range long.Size(20, 5, 20) {
+				network, known := r.sumPrivately(t, r.tables, seed, gone, allSums)
+				risks, events := predict(network.Answer(known)[0].Model, remaining)
+				ratios = append(ratios, floats.Sum(risks)/floats.Sum(events))
+			}
+
+			mean := stat.Mean(ratios, nil)
+			t.Logf("%s without its %d rows: %.3f of the rate, from %.2f to %.2f", k, gone.Rows, mean, slices.Min(ratios), slices.Max(ratios))
+			if !(math.Abs(mean-1) <= 0.1) {
+				t.Errorf("%s: want 0.9 to 1.1", k)
+			}
+		}
 	}
 }
 

@@ -388,7 +388,7 @@ func describeHiddenDeviations(cells []result.Cell) string {
 	if hidden == nil {
 		return ""
 	}
-	return fmt.Sprintf(" Noise hides a standard deviation of %s; a narrower range in the dictionary may show it.", words.And(hidden))
+	return fmt.Sprintf(" Noise hides standard deviations of %s; a narrower range in the dictionary may show them.", words.And(hidden))
 }
 
 // minVarianceScore is the number of standard deviations of its noise from which a variance is reported. With a lower threshold, the
