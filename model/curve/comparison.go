@@ -176,9 +176,12 @@ func (r Report) verdict(c *Comparison) string {
 		least += crossValidatedMargin
 	}
 
+	// A hospital can always guess, so what its own model lacks of an AUC of 0.5 is no gain.
+	belowChance := max(0, 0.5-(c.AUC-c.Difference))
+
 	switch {
 	case math.Abs(c.Difference) < leastGain:
-	case c.Interval[0] >= least:
+	case c.Interval[0]-belowChance >= least:
 		return "Joining has helped %s."
 	case c.Interval[1] <= -least:
 		return "Joining has not helped %s: its own model is better here."

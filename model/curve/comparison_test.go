@@ -101,6 +101,13 @@ func TestOnlyAStoredCrossValidationMustClearAMargin(t *testing.T) {
 	}
 }
 
+func TestBeatingAModelThatIsWorseThanChanceIsNoSureGain(t *testing.T) {
+	c := Comparison{AUC: 0.53, Difference: 0.11, Interval: [2]float64{0.02, 0.2}}
+	if got := (Report{}).verdict(&c); got != mayHaveHelped {
+		t.Errorf("got %q, want %q", got, mayHaveHelped)
+	}
+}
+
 func TestScoresOfTrainingPatientsHaveTwiceTheVariance(t *testing.T) {
 	joint, alone := scoredBy(120, strong), scoredBy(120, fair)
 	tested := Compare(joint, alone).Comparison
