@@ -168,16 +168,17 @@ func (e *episode) checkModel(demo commandOutput) error {
 	}
 
 	_, err = e.predict(drawn.New)
-	return cmp.Or(err, e.checkNamedMapping(), e.checkCutoffs(answer.Model.Dictionary, answer.Model.Network))
+	return cmp.Or(err, e.checkNamedMapping(answer.Model.Dictionary), e.checkCutoffs(answer.Model.Dictionary, answer.Model.Network))
 }
 
 // checkNamedMapping imports the first hospital's table with the age in quarters, by a mapping that converts it. Its home must then ask for
 // the unit, and by that mapping predict what the model predicts for the true values.
-func (e *episode) checkNamedMapping() error {
+func (e *episode) checkNamedMapping(d *table.Dictionary) error {
 	age := e.Columns[0]
+	variable := d.Variables[slices.IndexFunc(d.Variables, func(v table.Variable) bool { return e.columnOf(&v) == age })].Name
 	rows := e.Rows(0)
 	file := e.write("quarters.csv", e.ExportScaled(0, rows, age, 4))
-	mapping := e.write("quarters.toml", fmt.Appendf(nil, "file = %q\n[column]\n%s = '%[2]s / 4'\n", file, e.HeaderAt(0, age)))
+	mapping := e.write("quarters.toml", fmt.Appendf(nil, "file = %q\n[column]\n%s = '%s / 4'\n", file, variable, e.HeaderAt(0, age)))
 	e.write(node.SettingsFile, []byte("name = 'bern'\n"))
 
 	want, errOfTruth := e.run("predict", e.files[0], "--model", "model")

@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -21,7 +20,7 @@ func TestAPrivateSweepIsRefusedOnlyWhereItMust(t *testing.T) {
 		"--privacy 3 --drop 2@train22 --drop 3@31": "",
 		"--privacy 3 --drop 2@train23":             "end before that fault",
 		"--privacy 3 --drop 2@32+1":                "end before that fault",
-		"--privacy 0.28":                           "would learn from all patients",
+		"--privacy 0.36":                           "would learn from all patients",
 		"--privacy 0.1":                            "end after its count",
 	} {
 		d, _, err := parseDesign(t, sweepCommand, privateSweepLine+flags)
@@ -48,11 +47,7 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 	for _, flags := range []string{"--drop 2@train3", "--drop 2@0+2", "--fault corrupt:2@0", "--outcome age"} {
 		own, exact := sweep(flags), sweep(flags+" --exact --rounds 4")
 		for _, file := range []string{"runs.csv", "rounds.csv", "hospitals.csv"} {
-			got, want := strings.Fields(own.read(file))[0], strings.Fields(exact.read(file))[0]
-			if flags == "--outcome age" { // whose loss would be in units of each model's own spread
-				want = regexp.MustCompile(`,\w*loss\b`).ReplaceAllString(want, "")
-			}
-			if got != want {
+			if got, want := strings.Fields(own.read(file))[0], strings.Fields(exact.read(file))[0]; got != want {
 				t.Errorf("%s: %s has the columns %s, want %s", flags, file, got, want)
 			}
 		}

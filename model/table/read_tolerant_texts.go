@@ -39,6 +39,9 @@ func (o *loader) tolerateFindings() {
 			f.Message += ", and counted as missing"
 		case f.Decide && o.hasFewUnknown(t):
 			f.Message += notUsed
+		case f.Decide && t.treatment == asClasses && f.Hint != "":
+			f.Hint += `, with "" for an unknown outcome. A further class has to be listed in the dictionary`
+			continue
 		default:
 			continue
 		}

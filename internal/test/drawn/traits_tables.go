@@ -244,6 +244,9 @@ func strayOutcomes(w *World) {
 		return
 	}
 
+	if !w.IsLarge { // beside few events, they may be the proposer's word for one
+		w.doubt(c)
+	}
 	c.gapAt[0] = "U"
 	if c.Levels == nil {
 		c.gapAt[0] = "9"
