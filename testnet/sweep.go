@@ -13,6 +13,7 @@ import (
 	"github.com/pbnjay/memory"
 
 	"consilium/internal/base/workdir"
+	"consilium/model/nnetcall"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"
@@ -266,6 +267,12 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 	if p := s.study.Privacy; p != nil {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("The runs add noise for ε = %g. A sweep only measures its effect, and its "+
 			"results are not private.", p.Epsilon))
+	}
+
+	for _, text := range e.Study.Analysis {
+		if nnetcall.Renew(text) != text {
+			f.Warnings = append(f.Warnings, fmt.Sprintf("The call's method has been replaced, so the runs have %s, and other figures.", nnetcall.Revision))
+		}
 	}
 
 	switch w := s.workload.(type) {

@@ -71,11 +71,12 @@ func (m *Manifest) seedsNetworks() bool { return m.timedKey() != "" && !m.isSave
 func (e *experiment) withSeed(seed uint64) Manifest {
 	m := e.Manifest
 	m.Study.Seed = seed
-	if e.savedBy(e.file) == "" { // the option split decides on the test patients, and a saved run must have it
-		m.Study.Analysis = maps.Clone(m.Study.Analysis)
-		for title, text := range m.Study.Analysis {
-			m.Study.Analysis[title] = nnetcall.With(text, nnetcall.Defaults(text, m.Study.Privacy != nil, m.Study.Reveal != "")...)
+	m.Study.Analysis = maps.Clone(m.Study.Analysis)
+	for title, text := range m.Study.Analysis {
+		if e.savedBy(e.file) == "" { // the option split decides on the test patients, and a saved run must have it
+			text = nnetcall.With(text, nnetcall.Defaults(text, m.Study.Privacy != nil, m.Study.Reveal != "")...)
 		}
+		m.Study.Analysis[title] = nnetcall.Renew(text)
 	}
 	if m.seedsNetworks() {
 		m.Study.Analysis = seedingOf(e.savedBy(e.file)).Networks(m.Study.Analysis, seed)

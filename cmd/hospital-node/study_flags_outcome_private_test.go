@@ -71,6 +71,17 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 	}
 }
 
+func TestASavedRunOfAReplacedMethodStillRuns(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	w.run(exitOK, "sim "+threeTables+" --outcome readmitted --away 0 --runs 1 --out sweep")
+	const run = "sweep/runs/away-0-seed-1.toml"
+	w.write(run, strings.Replace(w.read(run), "revision = 5", "revision = 4", 1))
+	w.expect(w.run(exitOK, "sim "+run), "1 of 1", "the runs have revision = 5")
+}
+
 func TestAPrivateLineKeepsItsMethodBesideABarredHospitalAndNeverPaysTwice(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
