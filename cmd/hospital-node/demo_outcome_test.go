@@ -95,7 +95,10 @@ func TestAPrivateDemoEndsWithItsMethodWithoutNoise(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model")
-	w.expect(printed, "Training a regression", "32 sums", "22 were training steps", "estimated through noise", "bern alone", "trained by the same method")
+	w.expect(printed, "Training a regression", "22 were training steps", "estimated through noise", "bern alone", "trained by the same method")
+	if sums := figuresAfter(t, printed, `(\d+) sums in`)[0]; sums != 32 && sums != 33 { // noise can feign patients with several rows
+		t.Errorf("it has taken %v sums, want 32 or 33", sums)
+	}
 	w.expect(w.read("model/index.html"), "A regression predicts readmitted = yes with an AUC of", "estimated through noise from the training patients")
 	for _, page := range []string{"model/index.html", "model/report.html"} {
 		w.expect(w.read(page), "epsilon = 8, delta = 1e-05", "all together, private", "Choosing a threshold")
