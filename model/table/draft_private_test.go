@@ -23,6 +23,9 @@ func TestAThirdClassNeedsAsManyPatientsAsALevel(t *testing.T) {
 		{"0", "1", "9", 100, 30, []string{"0", "1"}},
 		{"no", "yes", "unknown", 100, 30, []string{"no", "yes"}},
 		{"N", "Y", "U", 100, 30, []string{"N", "Y"}},
+		{"no", "yes", "unknown", 15, 60, []string{"no", "yes"}},
+		{"0", "1", "9", 15, 60, []string{"0", "1"}},
+		{"0", "1", "2", 2700, 25, nil}, // a count, whose largest values must not be dropped
 		{"0", "1", "2", 100, 3, []string{"0", "1"}},
 		{"0", "1", "2", 100, 8, nil}, // a count
 		{"1", "2", "-1", 100, 8, []string{"1", "2"}},
