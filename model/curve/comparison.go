@@ -144,9 +144,10 @@ func (r Report) Benefit() []string {
 
 // These formats begin with the hospital's name.
 const (
-	mayHaveHelped = "Joining may have helped %s, but the gain is not certain."
-	noDifference  = "Joining has made no clear difference to %s."
-	bothFigures   = "At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s."
+	mayHaveHelped    = "Joining may have helped %s, but the gain is not certain."
+	mayNotHaveHelped = "Joining may not have helped %s: its own model is ahead here."
+	noDifference     = "Joining has made no clear difference to %s."
+	bothFigures      = "At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s."
 )
 
 func (r Report) describeComparison(c *Comparison, patients string) []string {
@@ -181,6 +182,7 @@ func (r Report) verdict(c *Comparison) string {
 
 	switch {
 	case math.Abs(c.Difference) < leastGain:
+		return noDifference
 	case c.Interval[0]-belowChance >= least:
 		return "Joining has helped %s."
 	case c.Interval[1] <= -least:
@@ -188,7 +190,7 @@ func (r Report) verdict(c *Comparison) string {
 	case c.Difference > 0:
 		return mayHaveHelped
 	}
-	return noDifference
+	return mayNotHaveHelped
 }
 
 // leastRelativeGain is the smallest part by which two losses or squared errors must differ to matter.
@@ -214,7 +216,7 @@ func (r Report) compareErrors() []string {
 	if ratio < 1-leastRelativeGain {
 		verdict = mayHaveHelped
 	} else if ratio > 1+leastRelativeGain {
-		verdict = "Joining may not have helped %s: its own model is ahead here."
+		verdict = mayNotHaveHelped
 	}
 	figures := fmt.Sprintf(bothFigures, name, label, Format(joint, metric), Format(own.Alone, metric))
 	return []string{fmt.Sprintf(verdict, name), figures, "Lower is better."}
