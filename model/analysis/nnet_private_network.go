@@ -46,7 +46,7 @@ func (t Together) WithSampling(s privacy.Settings, hospitals int) (*PrivateNetwo
 	return &PrivateNetwork{t, training}, nil
 }
 
-// SetSmallest tells the network for which smallest set it was calibrated. Sums that await every hospital then have less noise.
+// SetSmallest tells the network for which smallest set it was calibrated. A count of all hospitals has less noise than that.
 func (n *PrivateNetwork) SetSmallest(hospitals int) {
 	n.training.Spare = max(0, n.training.Hospitals-hospitals)
 }
@@ -102,15 +102,6 @@ func (n *PrivateNetwork) AddWithSurplus(known Known, rows *table.Table, seed [32
 // in the sum before it, or 0 if that is unknown.
 func (n *PrivateNetwork) PrivateStep(known Known) (number, lastSet int, err error) {
 	return n.training.Position(n.state(known))
-}
-
-// Awaited returns the number of hospitals that the coming sum must cover whatever the study's smallest set, or 0. The guarantee rests on
-// the caller enforcing it.
-func (n *PrivateNetwork) Awaited(known Known) int {
-	if n.training.AwaitsAll(n.state(known)) {
-		return n.training.Hospitals
-	}
-	return 0
 }
 
 // Take returns what is known after a noisy sum.

@@ -27,7 +27,7 @@ var (
 // Start returns a state in which nothing is known.
 func (w PrivateNetwork) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
 
-// Next returns the sum that the training needs. With adaptive = TRUE, those before the first gradient wait for every hospital.
+// Next returns the sum that the training needs.
 func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {
@@ -41,10 +41,7 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 	}
 
 	number, lastSet, err := w.Network.PrivateStep(known)
-	step.terms.Charged = number
-	if step.Smallest = w.Network.Awaited(known); step.Smallest == 0 {
-		step.terms.LastSet = lastSet
-	}
+	step.terms.Charged, step.terms.LastSet = number, lastSet
 	return step, step.Length > 0, err
 }
 

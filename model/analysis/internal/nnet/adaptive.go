@@ -115,14 +115,10 @@ func (p *Private) adaptivePosition(state engine.State, lastSet int) (number, _ i
 		return 0, 0, p.Retired
 	}
 
+	if f.Number == 1 { // the start has waited for all, so the count expects them
+		lastSet = p.Hospitals
+	}
 	return cmp.Or(p.sumNumber(state, f), p.Sums()+1), lastSet, nil
-}
-
-// AwaitsAll reports whether the next sum needs every hospital. Those before the first gradient do: they fix the features and their
-// scales, which no later sum corrects.
-func (p *Private) AwaitsAll(state engine.State) bool {
-	number, _, err := p.Position(state)
-	return err == nil && p.Adaptive != nil && p.Adaptive.Prepares(number)
 }
 
 // adaptivePhase is phase for adaptive = TRUE.

@@ -212,10 +212,6 @@ func (p *Private) Limit() int64 {
 
 // Add returns a hospital's words without their noise, for a round with a surplus. The seed draws the batch.
 func (p *Private) Add(state engine.State, usable *table.Table, seed [32]byte, surplus int) []int64 {
-	if p.AwaitsAll(state) { // such a sum has the noise of all
-		surplus = max(surplus, p.Spare)
-	}
-
 	train, test := p.Split(usable)
 	words := []int64{p.presenceWord(surplus)}
 	most := p.Limit() - privacy.Most
