@@ -55,7 +55,6 @@ func (q *questions) lastPossibleRound() uint64 {
 // placeFault keeps the loss of a hospital out of the final test of a training that ends early, since that test could wait for it for
 // ever. Nobody can foresee these rounds, so the fault gets the round of training that its number has in a training of full length.
 func (q *questions) placeFault(f protocoltest.Fault) protocoltest.Fault {
-	f = q.sparePreparation(f)
 	if q.unused == 0 || f.Training || !f.ForGood() || !isAbsence(&f) || f.Round > q.lastRound() {
 		return f
 	}
@@ -64,20 +63,6 @@ func (q *questions) placeFault(f protocoltest.Fault) protocoltest.Fault {
 		f.Round -= training[0] - 1
 		f.Training = true
 	}
-	return f
-}
-
-// sparePreparation postpones damaged messages until the first gradient of a network with adaptive = TRUE. The sums before it would wait
-// for their sender, so no round would pass to end the fault.
-func (q *questions) sparePreparation(f protocoltest.Fault) protocoltest.Fault {
-	training := q.trainingSteps()
-	if f.Kind != protocoltest.Corrupt || f.Training || f.Lasts > 0 || !q.Questions.IsAdaptive() || training == nil || f.Round >= training[0] {
-		return f
-	}
-
-	q.Notes = append(q.Notes, fmt.Sprintf("The fault %s begins in training round 1 instead, because earlier sums wait for every hospital.", f))
-	f.Round = 1
-	f.Training = true
 	return f
 }
 
@@ -118,18 +103,15 @@ func (q *questions) checkLoss(f protocoltest.Fault, training []uint64) error {
 	remain := q.remainingAfter(f)
 	needed := q.neededFrom(round)
 	trains := q.steps[round].Trains > 0
-	isAdaptive := q.Questions.IsAdaptive() // then no sum waits once the training has begun
-	if (trains || isAdaptive) && remain >= needed {
+	isPrivate := q.private != nil // then no sum waits for a particular hospital
+	if (trains || isPrivate) && remain >= needed {
 		return nil
 	}
 
 	name := q.hospitals[f.Party-1].Name
 	respelled := rig.TrainingProgress{IsNetwork: true}.Respell(f)
 	switch {
-	case isAdaptive && q.steps[round].Smallest > 0:
-		return fmt.Errorf("fault %s: the sums that prepare the training wait for every hospital, but %s would not come back: write %s",
-			f, name, respelled)
-	case isAdaptive, trains && round > training[0] && (needed < q.t.Parties || q.onlyTrains()):
+	case isPrivate, trains && round > training[0] && (needed < q.t.Parties || q.onlyTrains()):
 		return fmt.Errorf("fault %s: without %s the training loses its quorum for good, since it needs %d of the %d hospitals and %d "+
 			"would remain: say for how many rounds it is away, as in %[1]s+1", f, name, needed, q.t.Parties, remain)
 	case len(training) < 2 || round > training[0]:
@@ -156,7 +138,7 @@ func (q *questions) remainingAfter(f protocoltest.Fault) int {
 
 // neededFrom returns how many hospitals it takes to finish the questions from a round on.
 func (q *questions) neededFrom(round uint64) int {
-	needed := q.t.Parties - q.t.Dropouts
+	needed := max(q.t.Parties-q.t.Dropouts, q.study.MinMembers(q.t))
 	for _, step := range q.steps[round:] {
 		needed = max(needed, step.Smallest)
 	}

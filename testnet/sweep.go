@@ -280,6 +280,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		learner := sweep.NewQuestions(w.Questions, w.Tables)
 		learner.Noisy = w.noisy
 		learner.Private = w.private
+		learner.Helpers = w.Last(len(w.Helpers))
 		f.Learner = learner
 		if w.Questions.IsAdaptive() {
 			f.Warnings = append(f.Warnings, "Nobody is held back: each patient is scored as if left out of the training. "+

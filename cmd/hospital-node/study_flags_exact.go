@@ -49,7 +49,7 @@ func (d *design) makeOutcomePrivate() error {
 	if strings.HasPrefix(outcome.Term(d.outcome, nil), "Surv(") {
 		needsExact = append(needsExact, "Surv()")
 	}
-	for _, name := range []string{"reveal", "helper", "rounds", "rate", "decay", "test-fraction"} {
+	for _, name := range []string{"reveal", "rounds", "rate", "decay", "test-fraction"} {
 		if d.given(name) {
 			needsExact = append(needsExact, "--"+name)
 		}

@@ -113,6 +113,13 @@ func (n *PrivateNetwork) Take(known Known, sum []int64) (Known, error) {
 	return n.questions.With(known, 0, Known(next)), nil
 }
 
+// WithHelpers returns the network for taking a sum to which so many members without patients have added their noise.
+func (n *PrivateNetwork) WithHelpers(count int) *PrivateNetwork {
+	training := *n.training
+	training.Helping = count
+	return &PrivateNetwork{n.questions, &training}
+}
+
 // Cost says what the privacy has cost against the same training without it. It needs all tables, so it is for rehearsals.
 func (n *PrivateNetwork) Cost(known Known, tables []*table.Table) string {
 	return n.training.Cost(n.state(known), n.questions[0].usableOfEach(tables))

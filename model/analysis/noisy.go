@@ -17,6 +17,7 @@ type Noise struct {
 	Cost      float64 // ρ of all questions together, for each patient
 	Certain   int     // hospitals whose noise is in every sum for sure, and that no reader can subtract
 	Hospitals int     // all that add noise
+	Helpers   int     // those of them without patients
 
 	Privacy privacy.Guarantee // what Cost amounts to, for the answers to state
 }
@@ -193,7 +194,7 @@ func (n *Noisy) Answer(known Known) (answers []Answer) {
 		if err != nil {
 			continue
 		}
-		a := q.finish(b.Result(parts[i]), n.Hospitals)
+		a := q.finish(b.Result(parts[i]), n.Hospitals-n.Helpers)
 		a.Privacy = new(n.Privacy)
 		if a.Refused == "" {
 			a.Note = strings.TrimSpace(fmt.Sprintf("Noise protects each patient (%v for the whole study). %s", n.Privacy, a.Note))

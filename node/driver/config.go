@@ -18,6 +18,8 @@ type Config struct {
 	Work Work
 	// Linger is how long to keep serving slower hospitals after the last round. The default is 10 seconds.
 	Linger time.Duration
+	// AwaitAll is how long the first round waits for all members to have started the study, before a quorum begins it.
+	AwaitAll time.Duration
 	// Serve keeps the node serving after the last round until the context ends.
 	Serve bool
 	// Leave, once it is closed, makes Run return as soon as no connected hospital needs this one to finish a round. It may be nil.

@@ -278,6 +278,9 @@ func (n *Node) tick(ctx context.Context) error {
 	if n.mayLeave(ctx) {
 		return errFinished
 	}
+	if n.gathering {
+		return n.approachRound(ctx)
+	}
 	n.repeatSitOut(ctx)
 	if n.recalling {
 		if err := n.tickRecall(ctx); err != nil {

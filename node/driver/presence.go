@@ -20,6 +20,25 @@ func (n *Node) offline() protocol.Set {
 	return n.hospital.Offline().Or(n.unreachable()).Or(outsiders)
 }
 
+// awaitsLatecomers reports whether the first round still waits for members to start the study, and names them in a report. A member that has
+// begun the round has seen them all, or has waited long enough, and needs this one for its quorum.
+func (n *Node) awaitsLatecomers() bool {
+	others := n.hospital.Others()
+	if n.round > 0 || n.uptime() >= n.cfg.AwaitAll || slices.ContainsFunc(others, n.pacer.HasHeard) {
+		return false
+	}
+
+	late := protocol.NewSet(others...).Minus(n.gossip.topology.Load().subscribers)
+	if late.Len() == 0 {
+		return false
+	}
+	if status := (protocol.Status{Waiting: late.Parties()}); !isSameWait(status, n.lastReported) {
+		n.lastReported = status
+		n.report(Progress{Step: n.step.Name, Status: status})
+	}
+	return true
+}
+
 // startGrace is how long a node that has just started allows for members that are restarting with it.
 const startGrace = 10 * time.Second
 

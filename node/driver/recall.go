@@ -81,6 +81,9 @@ func (n *Node) detectClonedHome() error {
 
 // approachRound enters the round. A restored home first asks the others for its own messages.
 func (n *Node) approachRound(ctx context.Context) error {
+	if n.gathering = n.awaitsLatecomers(); n.gathering {
+		return nil
+	}
 	if !n.restored {
 		return n.enterRound(ctx, nil)
 	}

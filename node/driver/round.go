@@ -40,6 +40,7 @@ type driverState struct {
 	fetchingRound uint64          // the latest round whose position was requested
 	replaced      uint64          // one more than the last round that was restarted from the quorum's state
 	replacing     bool            // that state is being fetched
+	gathering     bool            // the first round waits for members: see Config.AwaitAll
 
 	stepMark stepMark // of a private training
 	restart  restart
@@ -103,6 +104,7 @@ func (n *Node) beginRound(ctx context.Context) error {
 	n.due = false
 	n.held = nil
 	n.recalling = false
+	n.gathering = false
 	if n.tries == 0 || n.aborted != nil { // the step that it held up is over
 		n.cfg.Outages.Release()
 	}

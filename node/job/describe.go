@@ -86,7 +86,13 @@ func (j *Job) About() (all []string) {
 	return slices.Concat(all, j.Limits(), j.Earlier(), j.kind.about(j))
 }
 
-func (questions) about(j *Job) []string { return []string{j.aboutPatients()} }
+func (questions) about(j *Job) []string {
+	all := []string{j.aboutPatients()}
+	if wait := j.startWait(); wait > 0 && !j.began && !j.Together {
+		all = append(all, "the training begins once all members have started it, or with a quorum after "+words.ExactDuration(wait))
+	}
+	return all
+}
 
 func (program) about(j *Job) []string {
 	var all []string

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"time"
 
 	"consilium/node"
 	"consilium/node/driver/attendance"
@@ -29,6 +30,9 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		Patients:  r.charged,
 		Recorded:  r.Hash,
 		TakesPart: r.TakesPart,
+	}
+	if r.Person != "" && r.Record != nil { // the service waits before it runs a proposed study, and a testnet does not wait
+		cfg.AwaitAll = r.startWait()
 	}
 	// Only a study with a training program has no Work yet, since that is the running program.
 	if cfg.Work == nil {
@@ -102,6 +106,16 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		return o, errors.Join(r.runScript(ctx, o.State), r.trainAlone(ctx, o.State))
 	}
 	return o, nil
+}
+
+// startWait returns how long a study that is started by hand waits for all members. A private network chooses its features in its first
+// sums, and cannot repeat them for a hospital that is a minute late.
+func (j *Job) startWait() time.Duration {
+	if _, isPrivate := j.Work.(rounds.PrivateNetwork); !isPrivate {
+		return 0
+	}
+	wait, _ := j.Study.WaitFor() // parsing has checked it
+	return wait
 }
 
 // trainAlone trains the copy that a program may ask for by alone=True, and adds it to the results.

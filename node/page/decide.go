@@ -121,7 +121,7 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 		Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Wrong: wrong, Readers: "All hospitals read",
 		Reason: r.PostFormValue("reason"), MaxReason: study.MaxLine,
 	}
-	ends := p.endsWithoutUs(f)
+	ends := f.EndsWithoutUs
 	if f.State == service.Draft {
 		v.Readers = fmt.Sprintf("%s reads", words.Capital(drafter(f.Listed)))
 	}
@@ -134,18 +134,6 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 		title = fmt.Sprintf("Reject this study for all %s hospitals?", words.Number(len(f.Decisions)))
 	}
 	return p.write(w, "reject", frame{Title: title, Tab: "studies", Who: who, Kicker: &place{f.Spec.Called(), "/studies/" + f.Hash}}, v)
-}
-
-// endsWithoutUs reports whether this hospital's rejection ends the study for all: if every sum needs all hospitals, if this one
-// proposed it, or if too few would remain.
-func (p *Server) endsWithoutUs(f *service.Shown) bool {
-	left := 0
-	for _, s := range f.Decisions {
-		if s.Hospital != p.hospital.Name(p.hospital.Self) && (s.Stage != proposal.No) {
-			left++
-		}
-	}
-	return f.Whole || f.AskedBy == p.hospital.Name(p.hospital.Self) || left < max(f.Needs, p.hospital.Roster.Thresholds().Quorum())
 }
 
 // describeRejection returns the consequences of a rejection or withdrawal, and the label of the button that confirms it.

@@ -15,6 +15,9 @@ import (
 // Allowed returns a *SetError if earlier sums leave no admissible set for the study's first sum (see [Sums]). Such a study is
 // refused early, since the others would wait for this hospital in vain. w is nil for a study with a training program.
 func (s *Sums) Allowed(w Work) error {
+	if s.study.Privacy != nil { // it has no first sum: see study.Study.ComputedAt
+		return nil
+	}
 	// A computation on shares has no dropouts, so the only possible set is the whole roster.
 	if s.study.Kind().OnShares() {
 		return s.checkFullSet()
@@ -78,6 +81,10 @@ func EarlierSets(home, name, file string) (all []EarlierSet, err error) {
 
 // AllowedBy is like [Sums.Allowed] for another hospital, given that hospital's earlier sets.
 func AllowedBy(r *roster.Roster, s *study.Study, sets []EarlierSet) error {
+	if s.Privacy != nil {
+		return nil
+	}
+
 	sums := &Sums{study: s, members: membersOf(r), floor: s.RoundThresholds(r.Thresholds()).SmallestSet()}
 	for _, set := range sets[:min(len(sets), maxSets)] {
 		if slices.ContainsFunc(set.Members, func(m store.Member) bool { return roster.CheckName(m.Name) != nil }) {

@@ -24,6 +24,8 @@ type Config struct {
 	Work Work
 	// Linger is how long to keep serving slower hospitals after the last round. The default is 10 seconds.
 	Linger time.Duration
+	// AwaitAll is how long the first round waits for all members to have started the study, before a quorum begins it.
+	AwaitAll time.Duration
 	// Serve keeps the node serving after the last round until the context ends.
 	Serve bool
 	// SitOut makes the node follow a round whose log is damaged without dealing or opening, instead of stopping.
@@ -135,6 +137,7 @@ func (p *part) driverConfig() driver.Config {
 		Paillier:  p.Paillier,
 		Work:      drivenWork{p},
 		Linger:    p.Linger,
+		AwaitAll:  p.AwaitAll,
 		Serve:     p.Serve,
 		SitOut:    p.SitOut,
 		Replayer:  replayer(p.Work.Apply),

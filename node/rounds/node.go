@@ -60,8 +60,11 @@ func (w drivenWork) Update(a driver.Attempt) (protocol.Vector, error) {
 }
 
 func (w drivenWork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
-	if q, asks := w.Work.(Questions); asks {
-		return q.ApplyOver(state, sum, included)
+	switch work := w.Work.(type) {
+	case Questions:
+		return work.ApplyOver(state, sum, included)
+	case PrivateNetwork:
+		return work.ApplyOver(state, sum, included)
 	}
 	return w.Work.Apply(state, sum)
 }

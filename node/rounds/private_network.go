@@ -2,6 +2,7 @@ package rounds
 
 import (
 	"errors"
+	"slices"
 
 	"consilium/model"
 	"consilium/model/analysis"
@@ -14,7 +15,8 @@ import (
 // noise, and charges the budget: see chargeBudget.
 type PrivateNetwork struct {
 	Network *analysis.PrivateNetwork
-	Rows    *table.Table
+	Rows    *table.Table // empty at a helper, which sends noise alone
+	Helpers []int        // the parties without patients
 
 	seen func(analysis.Known) // is called before each round; may be nil
 }
@@ -70,6 +72,18 @@ func (w PrivateNetwork) UpdateWithSurplus(state []byte, seed [32]byte, surplus i
 // Apply returns what is known after the sum.
 func (w PrivateNetwork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 	return afterSum(state, func(known analysis.Known) (analysis.Known, error) { return w.Network.Take(known, sum) })
+}
+
+// ApplyOver is Apply for a known set, whose helpers do not count as hospitals in the results.
+func (w PrivateNetwork) ApplyOver(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
+	helping := 0
+	for _, party := range included {
+		if slices.Contains(w.Helpers, int(party)) {
+			helping++
+		}
+	}
+	w.Network = w.Network.WithHelpers(helping)
+	return w.Apply(state, sum)
 }
 
 // holdingBack draws the test patients from the hospital's secret, each by the patient's own identifier alone.

@@ -114,7 +114,7 @@ func findsData(spec *study.Study) bool {
 
 // uncounted returns the members that the count of a program which finds its own data has to leave out, given the other hospitals' sets.
 func (s *Service) uncounted(ctx context.Context, spec *study.Study, others ...[]rounds.EarlierSet) []string {
-	if !findsData(spec) || s.options.Together {
+	if !findsData(spec) || spec.Privacy != nil || s.options.Together {
 		return nil
 	}
 	own, _ := job.EarlierSets(ctx, s.hospital.Home, true) // the guard itself refuses a damaged ledger
@@ -195,7 +195,7 @@ func (s *Service) explainTableless(j *job.Job, err error) error {
 
 	count := len(set.Hospitals)
 	fact := fmt.Sprintf("%s, and %s no table", set.Earlier(), words.Plural(count, "has", "have"))
-	if j.Study.Asks() && j.Study.Privacy == nil || j.Study.Kind() == study.Program {
+	if j.Study.Asks() || j.Study.Kind() == study.Program {
 		return fmt.Errorf("%s. To let %s take part without patients, write helpers = [\"%s\"]", fact, words.Plural(count, "it", "them"),
 			strings.Join(slices.Concat(j.Study.Helpers, set.Hospitals), `", "`))
 	}

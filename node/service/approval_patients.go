@@ -182,7 +182,7 @@ func (s *Service) describeMissingTables(p *proposal.Study, state proposal.State)
 	reveal := ""
 	with := p.Spec.WithPatients(s.hospital.Parties()) - len(names)
 	switch {
-	case with < 2, with == 2 && (trains || !p.Spec.Questions().Regressions()), !trains && p.Spec.Privacy != nil:
+	case with < 2, with == 2 && (trains || p.Spec.Privacy != nil || !p.Spec.Questions().Regressions()):
 		return text
 	case with == 2:
 		reveal = fmt.Sprintf("reveal = %q and ", study.RevealCoefficients)

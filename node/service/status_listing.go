@@ -46,6 +46,8 @@ type Listed struct {
 	Whole     bool       `json:"whole"`       // every aggregate needs all hospitals
 	Needs     int        `json:"needs"`       // how many hospitals have to approve
 
+	EndsWithoutUs bool `json:"-"` // this hospital's no would end it for all
+
 	Started time.Time `json:"started,omitzero"` // when it started or resumed here; zero unless it runs
 
 	Paused        *health.Pause `json:"paused,omitempty"`         // set while too few hospitals are online; State stays "running"
@@ -144,6 +146,8 @@ func (s *Service) list(e *catalogue.Entry) Listed {
 		Proposed: study.Proposal.Time,
 		Whole:    study.Whole,
 		Needs:    study.Needs,
+
+		EndsWithoutUs: study.EndsWithout(e.Self),
 	}
 
 	s.listDecisions(e, &l)

@@ -42,7 +42,7 @@ func (s *Study) briefDPSGD(m Members, b *Brief) {
 		lines[2] = "What one patient adds to a step is cut back to a length that follows from earlier noisy totals."
 	}
 	if c.Steps == 0 {
-		lines = []string{guarantee + ", by the Gaussian mechanism.", "Each step covers all patients, and has a fixed share of that cost.", lines[2]}
+		lines = []string{guarantee + ", by the Gaussian mechanism.", "Each step has a fixed share of that cost, and enough noise whoever is absent.", lines[2]}
 	}
 
 	lines = append(lines, fmt.Sprintf("That allows for %s whose own noise is left out or subtracted.", words.Count(colluders, "hospital")))

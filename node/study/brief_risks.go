@@ -81,7 +81,7 @@ func (s *Study) remedyByNoise(m Members) string {
 		_, err := trial.ExternalPlan(m.Thresholds)
 		isPossible = err == nil && (s.Variables() != nil || trial.ProtectsExamples())
 	case Questions:
-		isPossible = len(s.Helpers) == 0 && len(s.Questions()) == 1 && trial.canTrainPrivately(s.Questions()[0].Text)
+		isPossible = len(s.Questions()) == 1 && trial.canTrainPrivately(s.Questions()[0].Text)
 	}
 
 	if !isPossible {

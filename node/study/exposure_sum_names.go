@@ -14,13 +14,24 @@ import (
 // one of them. The guard against that (rounds.Sums) recognises such a pair, even across studies, by the names that this file gives
 // to the model behind each sum.
 
-// AtFirst names the model at which the first sums of all studies are computed: the untrained one. Studies may use different
+// AtFirst names the model at which the first sums of all exact studies are computed: the untrained one. Studies may use different
 // columns, but all of them count patients and labels there.
 const AtFirst = "first"
 
 // ComputedAt returns a function that names, for a state, the model at which the next sum is computed.
+//
+// The names in a study with [privacy] depend on its hash, so none of its sums is a first one, or shares a name with another study's. Each
+// has enough noise for its own set, and subtracting it from any other sum cannot undo that.
 func (s *Study) ComputedAt(t protocol.Thresholds) (func(state []byte) string, error) {
-	return kinds[s.Kind()].computedAt(s, t)
+	name, err := kinds[s.Kind()].computedAt(s, t)
+	if s.Privacy == nil || err != nil {
+		return name, err
+	}
+
+	hash := s.Hash()
+	return func(state []byte) string {
+		return protocol.Digest("consilium/noisy sum/1", hash[:], []byte(name(state))).String()
+	}, nil
 }
 
 // computedAt names a task's model by its hash. All sums of the trainer newton count as first sums: it converges in a few steps, after

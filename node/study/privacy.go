@@ -70,7 +70,7 @@ func (s *Study) WithSampling(asked analysis.Together, t protocol.Thresholds) (*a
 
 	network, err := asked.WithSampling(*settings, t.Parties)
 	if err == nil {
-		network.SetSmallest(s.smallestSet(t))
+		network.SetSmallest(s.minNoises(t))
 	}
 	return network, err
 }
@@ -80,28 +80,42 @@ func (s *Study) Noisy(t protocol.Thresholds) (*analysis.Noisy, error) {
 	if s.Privacy == nil {
 		return nil, nil
 	}
-	return WithNoise(s.Questions(), s.Privacy, s.Colluders, t)
+	return s.WithNoise(s.Questions(), t)
 }
 
-// WithNoise calibrates differential privacy for questions. Each sum covers all hospitals, but the noise has to suffice without the
+// WithNoise calibrates questions for the study's [privacy]. Each sum covers all members, but the noise has to suffice without the
 // malicious ones, who may add none, and without the colluders, who can subtract their own.
-func WithNoise(asked analysis.Together, p *Privacy, colluders int, t protocol.Thresholds) (*analysis.Noisy, error) {
+func (s *Study) WithNoise(asked analysis.Together, t protocol.Thresholds) (*analysis.Noisy, error) {
+	p := s.Privacy
 	private := model.Private{
 		Epsilon: p.Epsilon,
 		Delta:   cmp.Or(p.Delta, DefaultDelta),
-		Noises:  t.Parties - t.Liars - max(1, colluders),
+		Noises:  t.Parties - t.Liars - max(1, s.Colluders),
 	}
 	if err := private.Check(); err != nil {
 		return nil, err
 	}
-	return asked.WithNoise(analysis.Noise{Cost: private.Cost(), Certain: private.Noises, Hospitals: t.Parties, Privacy: p.Stated()})
+	return asked.WithNoise(analysis.Noise{
+		Cost:      private.Cost(),
+		Certain:   private.Noises,
+		Hospitals: t.Parties,
+		Helpers:   len(s.Helpers),
+		Privacy:   p.Stated(),
+	})
 }
 
-// minHonestNoises returns how many hospitals' noise every sum has at least. That is the smallest set without the malicious hospitals, who
-// may add none, and the colluders, who can subtract their own. The study assumes one colluder unless it sets a number. Helpers are not
-// part of the smallest set, so no noise is expected of them.
+// minNoises returns how many members add noise to every sum at least, if all are honest. The helpers of a program add none.
+func (s *Study) minNoises(t protocol.Thresholds) int {
+	if s.Kind() == Program {
+		return s.smallestSet(t)
+	}
+	return max(s.smallestSet(t), s.MinMembers(t))
+}
+
+// minHonestNoises is minNoises without the malicious members, who may add none, and the colluders, who can subtract their own. Either may
+// be helpers. The study assumes one colluder unless it sets a number.
 func (s *Study) minHonestNoises(t protocol.Thresholds) int {
-	return s.smallestSet(t) - t.Liars - max(1, s.Colluders)
+	return s.minNoises(t) - t.Liars - max(1, s.Colluders)
 }
 
 // Split divides a hospital's rows into training rows and test rows.

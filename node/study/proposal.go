@@ -92,10 +92,10 @@ func (s *Study) checkProposal() error {
 // Approvals returns how many hospitals have to approve the study before it begins, in a federation with these thresholds. Fewer
 // than a quorum cannot compute a sum.
 func (s *Study) Approvals(t protocol.Thresholds) int {
-	// Questions sum over all hospitals, so they need all approvals, whatever the key says.
+	// Questions need all approvals, whatever the key says.
 	if needs, ok := s.Needs.(int64); ok && !s.Asks() {
 		fewest := s.RoundThresholds(t).Quorum()
-		if s.hasProgramHelpers() {
+		if s.trainsWithHelpers() {
 			fewest = s.MinMembers(t)
 		}
 		return min(max(int(needs), fewest), t.Parties)

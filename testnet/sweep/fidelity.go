@@ -3,17 +3,13 @@ package sweep
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"consilium/node/study"
-	"consilium/testnet/availability"
 )
 
-const (
-	startCaution = "the wait for the start is left out. A hospital is away at first, and real nodes would wait for all to be " +
-		"connected at once, for up to the study's `wait`"
-	otherSetsCaution = "the sums have other sets of hospitals than the saved run recorded, because the release or the inputs have " +
-		"changed. `hospital-node testnet run FILE --mode virtual` replays the recorded sets"
-)
+const otherSetsCaution = "the sums have other sets of hospitals than the saved run recorded, because the release or the inputs have " +
+	"changed. `hospital-node testnet run FILE --mode virtual` replays the recorded sets"
 
 // Saved is the outcome of a run that a sweep has saved.
 type Saved struct {
@@ -22,11 +18,8 @@ type Saved struct {
 	WhyOtherState string   // a clause on what can lead from the same sets to another state
 }
 
-// fidelityCautions says where a run that has ended differs from a proposed study, or from the saved run that it repeats.
+// fidelityCautions says where a run that has ended differs from the saved run that it repeats.
 func (s *simulation) fidelityCautions() (cautions []string) {
-	if !study.CanStartInTurns(s.Study, s.Thresholds) && slices.ContainsFunc(s.schedules, s.beginsAway) {
-		cautions = append(cautions, startCaution)
-	}
 	switch saved := s.Saved; {
 	case saved == nil || saved.Sets == nil:
 	case !slices.Equal(s.run.Sets(), saved.Sets):
@@ -37,9 +30,24 @@ func (s *simulation) fidelityCautions() (cautions []string) {
 	return cautions
 }
 
-func (s *simulation) beginsAway(schedule *availability.Schedule) bool {
-	absences := schedule.Until(s.now)
-	return len(absences) > 0 && absences[0].From <= 0
+// startWait returns how long a proposed study would wait before its first round: until all members are online at once, or for as long as
+// its key wait says. A run does not sit that out. It is 0 for a study that starts in turns, whose rounds include such waits.
+func (s *simulation) startWait() time.Duration {
+	if study.CanStartInTurns(s.Study, s.Thresholds) {
+		return 0
+	}
+	limit, _ := s.Study.WaitFor() // parsing has checked it
+
+	var waited time.Duration
+	for before := time.Duration(-1); before < waited && waited < limit; {
+		before = waited
+		for _, schedule := range s.schedules {
+			if absence, ok := schedule.Next(waited); ok && absence.From == waited {
+				waited = absence.To
+			}
+		}
+	}
+	return min(waited, limit)
 }
 
 // Sets returns, for each step, the names of the hospitals in its sum, separated by spaces.

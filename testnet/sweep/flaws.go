@@ -48,7 +48,7 @@ func asCaution(sentence string) string {
 
 // isWarning reports whether a caution is a sign of a fault. That a model was not judged is not.
 func isWarning(caution string) bool {
-	return !strings.HasPrefix(caution, asCaution(curve.NotCompared)) && caution != startCaution
+	return !strings.HasPrefix(caution, asCaution(curve.NotCompared))
 }
 
 // headingOf returns the word that introduces a caution.

@@ -21,6 +21,8 @@ type Questions struct {
 	Noisy   *analysis.Noisy
 	Private *analysis.PrivateNetwork
 
+	Helpers []int // the parties without patients, which are the last
+
 	ask     analysis.Together
 	tables  []*table.Table
 	network int             // its index among the questions, or −1
@@ -43,7 +45,7 @@ func (q *Questions) Work(p protocol.Party) rounds.Work {
 	rows := q.tables[max(p, 1)-1]
 	switch {
 	case q.Private != nil:
-		return rounds.PrivateNetwork{Network: q.Private, Rows: rows}
+		return rounds.PrivateNetwork{Network: q.Private, Rows: rows, Helpers: q.Helpers}
 	case q.Noisy != nil:
 		return rounds.NoisyQuestions{Ask: q.Noisy, Rows: rows, Hospitals: len(q.tables)}
 	}
@@ -129,7 +131,7 @@ func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
 	if q.network < 0 {
 		return nil, nil
 	}
-	found, err := reference.CompareNetwork(ctx, q.ask[q.network:q.network+1], q.tables)
+	found, err := reference.CompareNetwork(ctx, q.ask[q.network:q.network+1], q.tables[:len(q.tables)-len(q.Helpers)])
 	if found == nil || err != nil {
 		return nil, err
 	}

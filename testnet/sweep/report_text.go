@@ -112,7 +112,11 @@ func (r *Report) summary() htmlpage.Table {
 	}
 	columns = append(columns,
 		column{"in a sum", (*Run).InSum, formatHospitals},
-		column{"paused", (*Run).Paused, formatShares},
+		column{"paused", (*Run).Paused, formatShares})
+	if r.waitsForStart() {
+		columns = append(columns, column{"wait for the start", startSeconds, formatMedianDuration})
+	}
+	columns = append(columns,
 		column{"duration", seconds, formatDurations},
 		column{"MB each", (*Run).MegabytesEach, func(s sample) string { return s.format(1, decimalsOf(s.mean(), 2), "") }})
 	if r.comparesSchemes() {
@@ -132,6 +136,13 @@ func (r *Report) summary() htmlpage.Table {
 	}
 	return t
 }
+
+// waitsForStart reports whether a proposed study would have waited before the first round of some run.
+func (r *Report) waitsForStart() bool {
+	return slices.ContainsFunc(r.runs, func(run *Run) bool { return run.StartWait > 0 })
+}
+
+func startSeconds(run *Run) float64 { return run.StartWait.Seconds() }
 
 // formatHospitals writes a mean number of hospitals with enough decimals to tell it from a whole one, since "4.0" would hide an absence.
 func formatHospitals(s sample) string {
@@ -318,6 +329,9 @@ func (r *Report) notes() (notes []string) {
 	if len(r.runs) > len(r.groups()) && r.timeTable().Rows != nil {
 		legend += ` In "paused", every run counts equally. "Where the time went" divides the total time, so long runs weigh more there.`
 	}
+	if r.waitsForStart() {
+		legend += " A proposed study first waits until all are online at once, for up to its `wait`. The runs begin without that wait."
+	}
 	notes = append(notes, legend)
 
 	if r.comparesSchemes() {
@@ -418,6 +432,13 @@ func formatDurations(s sample) string {
 		return median
 	}
 	return fmt.Sprintf("%s (%s to %s)", median, shortest, longest)
+}
+
+func formatMedianDuration(s sample) string {
+	if len(s) == 0 {
+		return "–"
+	}
+	return words.Duration(s.quantile(0.5))
 }
 
 // formatEstimate writes the mean of an estimated time, without the spread that would suggest a measurement.

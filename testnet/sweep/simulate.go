@@ -28,6 +28,7 @@ type Run struct {
 	Why      string  `json:"why,omitempty"` // it has not finished
 	NoQuorum bool    `json:"no_quorum,omitempty"`
 
+	StartWait time.Duration           `json:"start_wait"` // that a proposed study would have before Duration
 	Duration  time.Duration           `json:"duration"`
 	Pauses    []availability.Interval `json:"pauses"`
 	Waited    [causes]time.Duration   `json:"waited"` // in the pauses, by cause
@@ -60,6 +61,7 @@ type Round struct {
 type Attendance struct {
 	Name     string                  `json:"name"`
 	Absences []availability.Interval `json:"absences"`
+	Helps    bool                    `json:"helps,omitempty"`     // it has no patients
 	Bytes    int64                   `json:"bytes"`               // sent
 	NoUpdate string                  `json:"no_update,omitempty"` // why it first had none
 }
@@ -300,10 +302,11 @@ func (s *simulation) endRound(o protocol.Outcome) {
 // finish completes the run's result. sent has the bytes of each hospital.
 func (s *simulation) finish(completed bool, sent []int64) (err error) {
 	run := s.run
+	run.StartWait = s.startWait()
 	run.Duration = s.now
 	run.Setting = s.setting()
 	for i, h := range s.Hospitals {
-		a := Attendance{Name: h.Name, Absences: s.absencesOf(i), Bytes: sent[i]}
+		a := Attendance{Name: h.Name, Absences: s.absencesOf(i), Helps: s.Study.Helps(h.Name), Bytes: sent[i]}
 		if err := s.noUpdate[protocol.Party(i+1)]; err != nil {
 			a.NoUpdate = words.Printable(err.Error())
 		}
@@ -403,11 +406,12 @@ func (r *Run) countedSums() (sets [][]protocol.Party) {
 	return sets
 }
 
-// InSum returns the mean number of hospitals in a sum, or NaN if there was none.
+// InSum returns the mean number of hospitals with patients in a sum, or NaN if there was none.
 func (r *Run) InSum() float64 {
 	var sizes []float64
 	for _, set := range r.countedSums() {
-		sizes = append(sizes, float64(len(set)))
+		hospitals := slices.DeleteFunc(slices.Clone(set), func(p protocol.Party) bool { return r.Hospitals[p-1].Helps })
+		sizes = append(sizes, float64(len(hospitals)))
 	}
 	return stat.Mean(sizes, nil)
 }

@@ -143,7 +143,7 @@ func (t *Timing) Complete(f *Federation, names []string, away float64) (err erro
 		h := usual
 		h.Name = name
 		h.Absences.Trace = t.traces[i]
-		if t.Members != nil {
+		if i < len(t.Members) { // helpers follow them
 			if err := t.Members[i].adjust(&h); err != nil {
 				return t.File.AtHospital(i, fmt.Errorf("hospital %s: %w", name, err))
 			}

@@ -38,7 +38,7 @@ type Study struct {
 	Documents []Document
 	Hash      protocol.Hash // of Spec, which the messages of rounds sign
 	Needs     int           // hospitals that have to approve
-	Whole     bool          // every sum needs all hospitals
+	Whole     bool          // it cannot do without any hospital
 	Wait      time.Duration // how long to wait for hospitals that have approved and are not connected
 
 	t      protocol.Thresholds
@@ -173,7 +173,7 @@ func (b *Book) propose(id protocol.Hash, n *Notice) error {
 		Documents: documents,
 		Hash:      s.Hash(),
 		Needs:     s.Approvals(b.t),
-		Whole:     s.Asks() || s.Kind().OnShares(),
+		Whole:     s.Asks() && !s.Samples() || s.Kind().OnShares(),
 		Wait:      wait,
 		t:         s.RoundThresholds(b.t),
 		notice:    n.withHash(),

@@ -188,8 +188,8 @@ func (s *Study) reasonToEnd(mine *Statement, sight Sight) string {
 		}
 	}
 
-	refused := s.partiesWhere((*Statement).refuses).Parties()
-	if len(refused) == 0 {
+	refused := s.partiesWhere((*Statement).refuses)
+	if refused.Len() == 0 {
 		// Without a refusal, only a study that needs all hospitals can end: when all have approved, and the wait for one that is
 		// offline has run out.
 		if s.Whole && mine != nil && s.hasApprovals() && s.hasWaitedInVain(mine, sight) && !s.awaitsVersions(sight) {
@@ -202,15 +202,25 @@ func (s *Study) reasonToEnd(mine *Statement, sight Sight) string {
 		return "stopped by " + sight.Name(s.By) + ", which proposed it"
 	}
 
-	// Refusals end the study if it needs everybody, if too few remain to reveal a sum, or, before it has begun, if too few remain to
-	// give the approvals that it needs.
-	begun := mine != nil && mine.hasBegun()
-	tooFew := s.t.Parties-len(refused) < max(s.t.SmallestSet(), s.Spec.MinMembers(s.t)) || // no further aggregate can be opened
-		!s.canDecrypt(protocol.AllOf(s.t.Parties).Minus(protocol.NewSet(refused...)))
-	if s.State() == Over || s.Whole || tooFew || !begun && !s.Begun() && s.t.Parties-len(refused) < s.Needs {
+	if s.State() == Over || s.cannotDoWithout(refused, s.Begun() || mine != nil && mine.hasBegun()) {
 		return s.refusal(sight)
 	}
 	return ""
+}
+
+// cannotDoWithout reports whether the refusals of these hospitals end the study. They do if it needs everybody, if too few remain to reveal
+// a sum, or, before it has begun, if too few remain to give the approvals that it needs.
+func (s *Study) cannotDoWithout(refused protocol.Set, hasBegun bool) bool {
+	remaining := protocol.AllOf(s.t.Parties).Minus(refused)
+	canReveal := remaining.Len() >= max(s.t.SmallestSet(), s.Spec.MinMembers(s.t)) && s.canDecrypt(remaining)
+	return s.Whole || !canReveal || !hasBegun && remaining.Len() < s.Needs
+}
+
+// EndsWithout reports whether the study would end for all if a person at this hospital rejected it, or withdrew.
+func (s *Study) EndsWithout(p protocol.Party) bool {
+	refused := s.partiesWhere((*Statement).refuses)
+	refused.Add(p)
+	return p == s.By || s.t.Parties-refused.Len() < s.t.Quorum() || s.cannotDoWithout(refused, s.Begun())
 }
 
 func (s *Study) timeoutReason() string {

@@ -262,8 +262,8 @@ func invite(a *cli.App, dir string, names []string) (*foundReport, error) {
 // show those of the hospitals in revealed.
 func describeConsequences(current *roster.Roster, revealed []string) (text string) {
 	if len(revealed) > 0 {
-		text = fmt.Sprintf("\n"+`Warning: after this change, a study on tables that earlier studies have used needs reveals = ["%s"], which every `+
-			"hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/reference/studies.md). "+
+		text = fmt.Sprintf("\n"+`Warning: after this change, a study without noise on tables that such studies have used needs reveals = ["%s"], `+
+			"which every hospital must accept. Comparing its totals with the earlier ones would show those of %s (docs/reference/studies.md). "+
 			"With flags, add --reveals %s.\n",
 			strings.Join(revealed, `", "`), words.And(revealed), strings.Join(revealed, " --reveals "))
 	}

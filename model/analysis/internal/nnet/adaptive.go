@@ -198,13 +198,13 @@ func (p *Private) fitBlock(f adaptive.Fit) block {
 		for i, word := range words {
 			values[i] = scale.Decode(word)
 		}
-		next := sum.Learn(values, scale.Noise(hospitals), hospitals)
+		next := sum.Learn(values, scale.Noise(hospitals), hospitals-p.Helping)
 
 		patients := math.Round(next.Patients())
 		state = next.StoreIn(state).With(engine.KeyRows, patients).With(engine.KeyStrata, float64(next.Hospitals()))
 		switch {
 		case f.Step() > 0:
-			return withNextRound(state, float64(f.Step()), patients, float64(hospitals))
+			return withNextRound(state, float64(f.Step()), patients, float64(hospitals-p.Helping))
 		case next.Step() == 1:
 			return state.With(keyRound, 1)
 		}

@@ -19,6 +19,7 @@ type Private struct {
 	Mechanism *privacy.SGD
 	Hospitals int // in the federation
 	Spare     int // how many of them the smallest set lacks, for which Mechanism is calibrated
+	Helping   int // how many of those in the sum that is taken have no patients, and have only added noise
 
 	setup, gradient privacy.Scale
 	metrics, risks  privacy.Metrics
@@ -295,7 +296,7 @@ func (p *Private) gradientBlock(state engine.State) block {
 		if hasDiverged(next) {
 			return state.With(keyDiverged, state.Scalar(keyRound))
 		}
-		return withNextRound(next, state.Scalar(keyRound), patients, float64(hospitals))
+		return withNextRound(next, state.Scalar(keyRound), patients, float64(hospitals-p.Helping))
 	}
 
 	return block{p.gradient, add, apply}
@@ -320,7 +321,7 @@ func (p *Private) metricsBlock(state engine.State) block {
 			sums[evalLoss] = means[0] * patients
 			sums[evalNumerator] = means[1] * patients
 		}
-		return p.recordEvaluation(state, sums, make([]int, hospitals)) // only the size of the set is known
+		return p.recordEvaluation(state, sums, make([]int, hospitals-p.Helping)) // only the size of the set is known
 	}
 
 	return block{p.metrics.Scale, add, apply}
