@@ -24,7 +24,11 @@ func (s *scenario) headline(subject string) string {
 	if s.mode == Sim {
 		nodes = "simulated"
 	}
-	return fmt.Sprintf("%s; %d hospitals, %s: %s.", subject, s.t.Parties, nodes, strings.Join(s.names(), ", "))
+	members := fmt.Sprintf("%d hospitals", s.study.WithPatients(s.t.Parties))
+	if helpers := len(s.study.Helpers); helpers > 0 {
+		members += " and " + words.Count(helpers, "helper")
+	}
+	return fmt.Sprintf("%s; %s, %s: %s.", subject, members, nodes, strings.Join(s.names(), ", "))
 }
 
 // describeRounds returns the summary of a study by secure aggregation. dropouts is a sentence about the dropouts that it tolerates.

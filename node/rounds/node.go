@@ -59,11 +59,13 @@ func (w drivenWork) Update(a driver.Attempt) (protocol.Vector, error) {
 	return w.Work.Update(a.State)
 }
 
+// setApplier is a Work whose next state depends on the hospitals in a sum.
+type setApplier interface {
+	ApplyOver(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error)
+}
+
 func (w drivenWork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
-	switch work := w.Work.(type) {
-	case Questions:
-		return work.ApplyOver(state, sum, included)
-	case PrivateNetwork:
+	if work, needsSet := w.Work.(setApplier); needsSet {
 		return work.ApplyOver(state, sum, included)
 	}
 	return w.Work.Apply(state, sum)

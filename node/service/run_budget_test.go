@@ -38,16 +38,7 @@ func newBudgetedFederation(t *testing.T) *federation {
 // trainPrivately has all hospitals approve a table's training at ε = 3.
 func (f *federation) trainPrivately(name string) {
 	f.t.Helper()
-	text := fmt.Sprintf("name = %q\ndictionary = 'd.toml'\ntick = '20ms'\n[privacy]\nepsilon = 3\n[analysis]\n"+
-		"Q = 'nnet(old ~ age, adaptive = TRUE, revision = 5)'\n", name)
-	files := map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
-	_, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{Files: files})
-	require.NoError(f.t, err)
-
-	for i := 1; i < 4; i++ {
-		f.wait(i, name, proposal.Asked)
-	}
-	f.answerAll(name, 1, 2, 3)
+	f.agree(defaultTraining(name, "", 3))
 }
 
 // paidShare waits until a hospital has nothing reserved, and returns what it has spent, as a share of one training.
@@ -76,7 +67,7 @@ func TestAStoppedTrainingPaysOnlyForItsSums(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	for name, stopper := range map[string]int{"the proposer stops it": 0, "a member withdraws": 2} {
+	for name, stoppers := range map[string][]int{"the proposer stops it": {0}, "two members withdraw": {1, 2}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newBudgetedFederation(t)
@@ -88,7 +79,9 @@ func TestAStoppedTrainingPaysOnlyForItsSums(t *testing.T) {
 				}
 
 				f.end(3) // it hears of the end after a crash
-				f.answer(stopper, "first", false)
+				for _, i := range stoppers {
+					f.answer(i, "first", false)
+				}
 				f.wait(1, "first", proposal.Over)
 				f.start(3)
 				for i := range 4 {
@@ -141,7 +134,7 @@ func TestEachStepIsPaidOnceBeforeItLeaves(t *testing.T) {
 				f.start(1)
 
 				stalled := f.stall(3, 14)
-				f.trainPrivately("net")
+				f.agree(defaultTraining("net", "deadlines = { commit = 3000, deal = 3000 }\n", 3)) // the sum outlasts the crash
 				stalled()
 				c.leave(f, f.backUp(3))
 

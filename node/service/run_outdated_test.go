@@ -1,11 +1,19 @@
 package service
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"math"
+	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
+	"time"
 
+	"consilium/internal/test/require"
+	"consilium/model/privacy"
+	"consilium/node/budget"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 )
@@ -54,6 +62,46 @@ func TestAStudyWithARetiredMethodEndsAndNamesTheReplacement(t *testing.T) {
 			if files, err := f.services[i].Files(t.Context(), "old"); string(files[proposal.StudyFile]) != text {
 				t.Errorf("hospital %d has %q (%v), want the text as it was proposed", i+1, files[proposal.StudyFile], err)
 			}
+		}
+	})
+}
+
+// Release 0.18.0 has proposed the training, and this hospital has begun it and paid for its count.
+func TestAnOpenTrainingOfRevision4EndsWithWhatItHasPaid(t *testing.T) {
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f := newFederation(t, 3)
+		f.end(1)
+		f.end(2)
+		files := defaultTraining("old", "computation = 6\n", 3)
+		files[proposal.StudyFile] = bytes.Replace(files[proposal.StudyFile], []byte("revision = 5"), []byte("revision = 4"), 1)
+
+		const paid = 0.002
+		s := f.services[0]
+		require.NoError(t, s.call(t.Context(), func() (err error) {
+			p := &proposal.Proposal{Files: files, Time: time.Now().UTC().Truncate(time.Second)}
+			if p.Place, p.Number, err = s.book.FreePlace(s.hospital.Self, nil); err != nil {
+				return err
+			}
+			if _, err = s.signer.propose(p); err != nil {
+				return err
+			}
+
+			old := s.book.Studies()[0]
+			dir := s.hospital.StudyDir(old.Hash)
+			bill := budget.Bill{Study: old.Name, Hash: old.ID.String(), Charge: old.Spec.Charge()}
+			return errors.Join(os.MkdirAll(dir, 0o700), bill.Reserve(f.Homes[0], dir, "h1"), bill.PayStep(f.Homes[0], dir, 1, paid),
+				s.signer.declare(proposal.Statement{Study: old.ID, Stage: proposal.Began}, ""))
+		}))
+
+		f.start(1)
+		f.start(2)
+		if now := f.wait(0, "old", proposal.Over).Now; !strings.Contains(now, methodIsGone) || !strings.Contains(now, "revision = 5") {
+			t.Errorf("the hospital says %q, want the upgrade and the replacement", now)
+		}
+		if got := f.paidShare(0) * privacy.Rho(3, budget.Delta); !(math.Abs(got-paid) <= 1e-9) {
+			t.Errorf("the hospital has spent ρ = %v, want %v", got, paid)
 		}
 	})
 }

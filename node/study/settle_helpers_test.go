@@ -29,12 +29,19 @@ func TestHelpersAreAllowedOnlyForQuestions(t *testing.T) {
 	}
 }
 
-// TestNoHelpersWithNoise: every member adds its part of the noise.
-func TestNoHelpersWithNoise(t *testing.T) {
-	_, err := Parse([]byte("name = \"s\"\nhelpers = [\"uni\"]\ndictionary = \"d.toml\"\n[analysis]\na = \"lm(age ~ sex)\"\n[privacy]\n"+
+// Every member adds its part of the noise, and no reader knows the parts of more than the colluders.
+func TestAQuestionWithNoiseCountsTheNoiseOfItsHelper(t *testing.T) {
+	s, err := Parse([]byte("name = \"s\"\nhelpers = [\"uni\"]\ndictionary = \"d.toml\"\n[analysis]\na = \"lm(age ~ sex)\"\n[privacy]\n"+
 		"epsilon = 1\n"), beside(dictionary))
-	if want := "line 2: helpers: [privacy] needs noise from every member"; err == nil || !strings.Contains(err.Error(), want) {
-		t.Errorf("got %v, want an error with %q", err, want)
+	require.NoError(t, err)
+
+	noisy, err := s.Noisy(protocol.Thresholds{Parties: 4})
+	require.NoError(t, err)
+	if noisy.Certain != 3 || noisy.Hospitals-noisy.Helpers != 3 {
+		t.Errorf("the noise is %+v, want three certain parts, and three hospitals with patients", noisy.Noise)
+	}
+	if _, err := s.Settle(protocol.Thresholds{Parties: 3}); err == nil {
+		t.Error("two hospitals and a helper may open a sum")
 	}
 }
 

@@ -96,6 +96,9 @@ func readHomes(ctx context.Context, members *roster.Roster, homes []string, s *s
 
 	for i, home := range homes {
 		party := protocol.Party(i + 1)
+		if s.Helps(members.Name(party)) {
+			continue
+		}
 		work, err := readWork(ctx, job.Place{Home: home, Roster: members, Self: party, Together: true}, s)
 		if err != nil {
 			return comparison.Study{}, fmt.Errorf("%s: %w", members.Name(party), err)

@@ -47,7 +47,7 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 	stopEarly := func(run *Run) { run.Rounds = run.Rounds[:1] }
 	drop := func(run *Run) { run.Hospitals[0].Absences = []availability.Interval{{To: time.Minute}} }
 	warn := func(run *Run) { run.Cautions = []string{editedCaution, otherSetsCaution} }
-	note := func(run *Run) { run.Cautions = []string{startCaution} }
+	note := func(run *Run) { run.Cautions = []string{asCaution(curve.NotCompared)} }
 
 	present := inventedRuns(0, 10, 0.29, 0.31)
 	absent := inventedRuns(0.3, 20, 0.45, 0.55)

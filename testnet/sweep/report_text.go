@@ -435,8 +435,11 @@ func formatDurations(s sample) string {
 }
 
 func formatMedianDuration(s sample) string {
-	if len(s) == 0 {
+	switch {
+	case len(s) == 0:
 		return "–"
+	case s.quantile(0.5) == 0:
+		return "none"
 	}
 	return words.Duration(s.quantile(0.5))
 }

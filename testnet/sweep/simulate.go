@@ -380,7 +380,7 @@ func (s *simulation) setting() Setting {
 	demands := s.demands[:max(1, len(s.demands)-1)]
 	for _, d := range demands {
 		setting.Tolerated = max(setting.Tolerated, min(most, t.Parties-d.inRetry))
-		setting.NeedsAll = setting.NeedsAll || d.hospitals == t.Parties
+		setting.NeedsAll = setting.NeedsAll || d.inRetry == t.Parties
 	}
 	return setting
 }

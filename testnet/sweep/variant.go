@@ -140,5 +140,12 @@ func (r *Report) describeVariants() string {
 	} else if needsAll {
 		offline += ", although some rounds need all"
 	}
-	return fmt.Sprintf("%d hospitals under scheme %s, %s.", len(r.runs[0].Hospitals), words.Or(schemes), offline)
+
+	all := r.runs[0].Hospitals
+	hospitals := len(slices.DeleteFunc(slices.Clone(all), func(a Attendance) bool { return a.Helps }))
+	members := fmt.Sprintf("%d hospitals", hospitals)
+	if hospitals < len(all) {
+		members += " and " + words.Count(len(all)-hospitals, "helper")
+	}
+	return fmt.Sprintf("%s under scheme %s, %s.", members, words.Or(schemes), offline)
 }

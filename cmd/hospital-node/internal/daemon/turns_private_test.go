@@ -24,25 +24,18 @@ func (f *federation) enlargeTables() {
 	}
 }
 
-func TestAPrivateTrainingIsPreparedAlthoughTwoHospitalsNeverMeet(t *testing.T) {
+func TestAPrivateTrainingWaitsForAllAndThenStartsWithAQuorum(t *testing.T) {
 	simulate(t, 4, func(t *testing.T, f *federation) {
-		prepared := 0
-		f.onStudy = func(m *member, _ string, cfg *rounds.Config) {
-			observe(cfg, func(r *rounds.RoundReport) {
-				if m == f.members[0] && r.Step == "ask" && len(r.Included) == 4 {
-					prepared++
-				}
-			})
-		}
 		f.enlargeTables()
-		f.agreeWithoutLast("turns", privateTraining)
-		f.members[2].stop()
-		time.Sleep(15 * time.Second)
+		f.agreeWithoutLast("late", "wait = '10m'\n"+privateTraining)
+		time.Sleep(9 * time.Minute)
+		require.NoError(t, f.members[0].isIn("late", proposal.Waiting, "starts when H4 is connected"))
 
-		f.finishInTurns("turns")
-		if prepared < 7 {
-			t.Errorf("only %d sums have covered all four hospitals", prepared)
-		}
+		time.Sleep(time.Minute)
+		f.each(f.members[:3], (*member).hasResult, "late")
+		f.members[3].start()
+		f.each(f.members, (*member).hasResult, "late")
+		f.checkSameResult(f.members, "late")
 	})
 }
 
@@ -85,12 +78,9 @@ func TestAHospitalThatReturnsToAnOpenPrivateSumSendsTheSameBytes(t *testing.T) {
 		}
 
 		f.enlargeTables()
-		f.agreeWithoutLast("turns", privateTraining)
-		returning.stop()
+		f.agreeWithoutLast("turns", "wait = '1m'\nsmallest_set = 4\n"+privateTraining) // the first sum stays open for the last
+		f.until(func() error { return f.members[0].isIn("turns", proposal.Running, "") })
 		time.Sleep(15 * time.Second)
-		f.members[3].start()
-		f.until(func() error { return f.members[0].isIn("turns", proposal.Running, "waiting for H3") })
-		swap(f.members[3], returning)
 		for range 3 {
 			returning.restart()
 			time.Sleep(15 * time.Second)
