@@ -34,9 +34,9 @@ func TestOutcomeIsPrivateUnlessItSaysExact(t *testing.T) {
 
 func TestWhatNeedsExactSumsIsRefusedByName(t *testing.T) {
 	for command, tables := range studyCommands {
-		for _, flags := range []string{"--rounds 5", "--rate 0.1", "--decay 2", "--test-fraction 0", "--reveal answer", "--helper h", "Surv"} {
+		for _, flags := range []string{"--rounds 5", "--rate 0.1", "--decay 2", "--test-fraction 0", "--reveal answer", "Surv"} {
 			name := strings.Fields(flags)[0]
-			if command == sweepCommand && (name == "--reveal" || name == "--helper") { // which no sweep has
+			if command == sweepCommand && name == "--reveal" { // which no sweep has
 				continue
 			}
 			line := tables + "--outcome y " + strings.Replace(flags, "Surv", "--outcome 'Surv(t, y)'", 1)

@@ -82,7 +82,7 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 	cmd.Flags().BoolVar(&f.Draft, "draft", false, "keep it local until somebody else at this hospital approves it")
 	f.DefineConsents(cmd)
 	f.DefineFolder(cmd)
-	cmd.Flag("reveals").Usage = "consent to revealing the named hospital's own totals; with flags, also declare it; repeatable"
+	cmd.Flag("reveals").Usage = "consent to an exact study's revealing the named hospital's own totals; with flags, also declare it; repeatable"
 	setShortHelp(cmd, proposeIntroduction, proposeExamples, proposeCommonFlags)
 	return cmd
 }

@@ -72,13 +72,13 @@ func TestTheApprovalOfTheDefaultTrainingIsShort(t *testing.T) {
 	for _, hospitals := range []int{3, 4, 5} {
 		shown, _ := newHouseIn(t, nodetest.Honest(t, hospitals), Settings{}).proposeOnAges(defaultTraining)
 		text := shown.Provenance.Short
-		if n := len(strings.Fields(text)); n > 200-room {
+		if n := len(strings.Fields(text)); n > 210-room {
 			t.Errorf("%d words among %d hospitals:\n%s", n, hospitals, text)
 		}
 
 		for part, want := range map[string]int{
 			"epsilon = 3": 1, "patients in all": 1, "at two hospitals": 1, "epsilon = 6.6": 1, "not cover the dictionary": 1, "does not hide": 0,
-			"no purpose given": 1,
+			"no purpose given": 1, "noisy totals can be inferred": min(1, hospitals-3),
 		} {
 			if got := strings.Count(text, part); got != want {
 				t.Errorf("got %q %d times, want %d:\n%s", part, got, want, text)

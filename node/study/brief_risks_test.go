@@ -138,7 +138,7 @@ func TestARiskHasTheRemedyThatSuitsItsStudy(t *testing.T) {
 		"scheme = 'paillier'\n" + approvable["generated"]: {byNoise, "(smallest_set = 4)", "Under Paillier, no setting"},
 		"scheme = 'masked'\n" + approvable["generated"]:   {byNoise, "(smallest_set = 4)", "from two to three (smallest_set = 4)"},
 		"smallest_set = 4\n" + approvable["generated"]:    {byNoise, "do not have.\nNo setting"},
-		"helpers = ['h1']\n" + approvable["generated"]:    {notAsItStands, "No setting"},
+		"helpers = ['h1']\n" + approvable["generated"]:    {byNoise, "No setting"},
 		approvable["program"]:                             {byNoise, "misses a round", "from two to three"},
 		approvable["no table"]:                            {notAsItStands, "misses a round", "from two to three"},
 		approvable["adaptive"]:                            {"weaken the noise.\nChur can raise that from two to three (smallest_set = 4, colluders = 2)"},
