@@ -50,18 +50,33 @@ func TestAPrivateDemoGoesOnWithoutAHospitalUnderEveryScheme(t *testing.T) {
 	}
 }
 
-func TestTheSumsBeforeAPrivateGradientWaitForEveryHospital(t *testing.T) {
+func TestTheSumsBeforeAPrivateGradientGoOnWithoutAHospital(t *testing.T) {
 	long.SkipIfShort(t)
 
-	sets, _, pauses := privateSets(t, "--scheme shamir --drop 1@1+5")
-	if len(sets) < 7 || slices.Min(sets) != 4 || len(pauses) != 1 {
-		t.Errorf("the sums before the training have %v hospitals, after the pauses %v", sets, pauses)
+	for flags, want := range map[string]int{
+		"--scheme paillier --drop 2@1":              3,
+		"--scheme masked --drop 2@0":                3,
+		"--scheme shamir --drop 2@1 --helper relay": 4,
+	} {
+		before, after, pauses := privateSets(t, flags)
+		if sets := slices.Concat(before[1:], after); slices.Min(sets) != want || slices.Max(sets) != want || pauses != nil {
+			t.Errorf("%s: the sums after the count have %v members, want %d; the pauses are %v", flags, sets, want, pauses)
+		}
 	}
 
-	printed := typeCommand(t, exitInput, strings.Fields("demo ../../examples/dropouts/patients.csv --outcome readmitted --privacy 3 --drop 1@3")...)
-	if !strings.Contains(printed, "write 1@train3") {
-		t.Errorf("a hospital that never returns to those sums gets no remedy: %s", printed)
+	const ofThree = "demo ../../examples/dropouts/patients.csv --outcome readmitted --hospitals 3 --helper relay --drop 1@3"
+	if printed := typeCommand(t, exitInput, strings.Fields(ofThree)...); !strings.Contains(printed, "needs 4 of the 4") {
+		t.Errorf("two hospitals and a helper are not refused: %s", printed)
 	}
+}
+
+// Real nodes must end in the state of the simulation, in which the helper is no hospital.
+func TestAPrivateSweepHasAHelper(t *testing.T) {
+	long.SkipIfShort(t)
+
+	w := &workspace{t: t, dir: t.TempDir()}
+	printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--helper relay --mode virtual --out "+w.dir)...)
+	w.expect(printed, "4 hospitals and 1 helper", " 4.0 ")
 }
 
 // The large hospital misses all gradients but the first, and its patients differ from the others', so the saved model is poor.

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -44,7 +45,7 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 		return w
 	}
 
-	for _, flags := range []string{"--drop 2@train3", "--drop 2@0+2", "--fault corrupt:2@0", "--outcome age"} {
+	for flags, inCount := range map[string]int{"--drop 2@train3": 4, "--drop 2@0+2": 3, "--fault corrupt:2@0": 3, "--outcome age": 4} {
 		own, exact := sweep(flags), sweep(flags+" --exact --rounds 4")
 		for _, file := range []string{"runs.csv", "rounds.csv", "hospitals.csv"} {
 			if got, want := strings.Fields(own.read(file))[0], strings.Fields(exact.read(file))[0]; got != want {
@@ -63,9 +64,11 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 			}
 		}
 		require.NoError(t, json.Unmarshal([]byte(own.read("runs/away-0-seed-1.json")), &saved))
-		counted, s := saved.Run.Rounds[0].Included, saved.Run.Scores
-		if len(counted) != 4 || s.Round != 22 || s.Tested[1] != 500 || !(s.All.Loss > 0.3 && s.All.Loss < 0.75 || s.All.MSE > 50 && s.All.MSE < 110) {
-			t.Errorf("%s counts %v and scores %+v, want all four, round 22, and 500 patients", flags, counted, s)
+		first := slices.IndexFunc(saved.Run.Rounds, func(r struct{ Included []int }) bool { return len(r.Included) > 0 })
+		counted, s := saved.Run.Rounds[first].Included, saved.Run.Scores
+		isPlausible := s.All.Loss > 0.3 && s.All.Loss < 0.75 || s.All.MSE > 50 && s.All.MSE < 110
+		if len(counted) != inCount || s.Round != 22 || s.Tested[1] != 500 || !isPlausible {
+			t.Errorf("%s counts %v and scores %+v, want %d hospitals, round 22, and 500 patients", flags, counted, s, inCount)
 		}
 		own.expect(own.read("report.html"), "a regression to predict", "Training alone, the best hospital")
 	}
