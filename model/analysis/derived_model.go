@@ -19,6 +19,11 @@ var notInName = regexp.MustCompile(`[^\pL\pN_.]+`)
 func (q *Question) defineInModel(m *fitted.Model) bool {
 	d := *q.context.Dictionary
 	d.Variables = slices.Clone(d.Variables)
+	if m.Dictionary != nil { // it has the variables whose levels the training has extended
+		for _, v := range m.Dictionary.Variables {
+			*d.Find(v.Name) = v
+		}
+	}
 
 	for _, f := range modelFactors(m) {
 		made := q.scope.FindDerived(f.Variable)

@@ -44,12 +44,35 @@ func TestAdaptiveFiguresDoNotTakeHospitalsToBeEquallyLarge(t *testing.T) {
 	}
 }
 
+func TestAnySumToleratesTheAbsenceOfMostPatients(t *testing.T) {
+	long.SkipIfShort(t)
+	tables, outside := unequalTables(2400, 500, 500, 500), rangelessTables(2, 16000, 1)[0]
+	for _, call := range []string{adaptiveCalls[0], adaptiveCalls[4]} {
+		want, _ := squaredError(answerWithout(t, call, tables, 0, 0).Model, outside)
+		absences := [][2]int{{1, 12}}
+		for number := 1; number <= 12; number++ {
+			absences = append(absences, [2]int{number, number})
+		}
+
+		for _, away := range absences {
+			a := answerWithout(t, call, tables, away[0], away[1])
+			if got, _ := squaredError(a.Model, outside); !(got <= 1.02*want) {
+				t.Errorf("%s without them in sums %v has a squared error of %v, want about %v", call, away, got, want)
+			}
+			if spread := a.Network.SD[0]; !(math.Abs(float64(a.Rows.Used)-3900) <= 200) || !(math.Abs(spread-8) <= 2) || a.Model.Hospitals != 4 {
+				t.Errorf("%s without them in sums %v has %d patients at %d hospitals and a spread of %v, want about 3,900, 4 and 8", call, away,
+					a.Rows.Used, a.Model.Hospitals, spread)
+			}
+		}
+	}
+}
+
 func TestAnAdaptiveModelOutlastsItsDominantHospital(t *testing.T) {
 	long.SkipIfShort(t)
 	tables, outside := unequalTables(3000, 60, 60, 60), rangelessTables(2, 16000, 1)[0]
 	for _, call := range adaptiveCalls[:3] {
 		want, _ := squaredError(answerWithout(t, call, tables, 0, 0).Model, outside)
-		for _, away := range [][2]int{{10, 20}, {21, 99}} {
+		for _, away := range [][2]int{{11, 21}, {22, 99}} {
 			a := answerWithout(t, call, tables, away[0], away[1])
 			if got, _ := squaredError(a.Model, outside); !(got <= 1.04*want) {
 				t.Errorf("%s without it in sums %v has a squared error of %v, want about %v", call, away, got, want)

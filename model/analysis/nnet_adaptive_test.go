@@ -114,7 +114,8 @@ func bentTables(seed uint64, patients int) []*table.Table {
 }
 
 // absurdValues are what a cell or a peer's state may hold.
-var absurdValues = []float64{0, 1, -1, 2, 0.5, 7, 29, 1e-200, -1e-320, 1e9, 9.223372036854e18, -1e150, 1e300, math.Inf(1), math.NaN(), table.Invalid()}
+var absurdValues = []float64{0, 1, -1, 2, 0.5, 7, 29, 1e-200, -1e-320, 1e9, 9.223372036854e18, -1e150, 1e300, math.Inf(1), math.NaN(), table.Invalid(),
+	999, table.Unlisted(0)}
 
 // absurdNeighbour returns a table with one more patient, who has up to 40 rows. Half of such patients have the same values in all.
 func absurdNeighbour(random *rand.Rand, rows *table.Table) *table.Table {
@@ -137,7 +138,7 @@ func absurdNeighbour(random *rand.Rand, rows *table.Table) *table.Table {
 // foreignKeys belong to other trainings, or to a later phase.
 var foreignKeys = []string{
 	"measured", "resumed", "search", "diverged", "stopped", "round", "curve", "best round", "adaptive weights", "adaptive numbers",
-	"adaptive progress", "adaptive shapes", "adaptive widths", "epsilon", fit.KeyWeights, fit.KeyMoments, engine.KeyEmpty, engine.KeyHospitals,
+	"adaptive progress", "adaptive added", "adaptive shapes", "adaptive widths", "epsilon", fit.KeyWeights, fit.KeyMoments, engine.KeyEmpty, engine.KeyHospitals,
 }
 
 // hostileState returns a state in which a peer has changed a few values, lengths or keys.
@@ -184,7 +185,7 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 	for _, call := range adaptiveCalls {
 		random := rand.New(rand.NewPCG(seed, 1))
 		n := privateNetwork(t, rangeless, call, epsilon, hospitals)
-		longest, limit := n.Size()
+		_, limit := n.Size()
 		largest := map[int]float64{} // cost by the sum's number, as a share of the allowed one
 		refused := 0
 
@@ -201,6 +202,15 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 				return
 			}
 
+			if !n.NeedsNoise(known) { // see TestNominationsCostNoMoreThanTheirShare
+				largest[number] = 1
+				if words := n.Add(known, absurdNeighbour(random, own), [32]byte{}); number != 2 || slices.Max(words[1:]) != 0 || slices.Min(words) < 0 {
+					t.Fatalf("%s: sum %d has no noise, and more than nominations", call, number)
+				}
+				return
+			}
+
+			longest := 1 + n.training.Adaptive.MaxLength(number)
 			surplus := random.IntN(2)
 			sample := sha256.Sum256(fmt.Append(nil, random.Uint64()))
 			words := n.AddWithSurplus(known, own, sample, surplus)
@@ -263,7 +273,7 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 
 // TestAdaptiveSharesAddUpToTheCharge takes every number once, which is the most that a node's mark of its steps lets peers have.
 func TestAdaptiveSharesAddUpToTheCharge(t *testing.T) {
-	for i, want := range []struct{ sums, preparing int }{{33, 9}, {33, 9}, {33, 9}, {35, 11}, {35, 11}} {
+	for i, want := range []struct{ sums, preparing int }{{34, 10}, {34, 10}, {34, 10}, {36, 12}, {36, 12}} {
 		n := privateNetwork(t, rangeless, adaptiveCalls[i], 3, 4)
 		total, preparing := 0.0, 0
 		for number := -10; number < 1000; number++ {
@@ -300,7 +310,7 @@ died = { levels = ["no", "yes"] }`))
 
 	changedSums := func(isPrivate bool) (changed, all int) {
 		read := func(text string) *table.Table {
-			tolerance := &table.Tolerance{Outcome: []string{"died"}, Event: "died", IsPrivate: isPrivate}
+			tolerance := &table.Tolerance{Outcome: []string{"died"}, Event: "died", IsPrivate: isPrivate, OpenLevels: isPrivate}
 			rows, _, err := table.Read([]byte(text), &table.Mapping{Options: table.Options{Tolerance: tolerance}}, d)
 			require.NoError(t, err)
 			return rows
@@ -311,6 +321,9 @@ died = { levels = ["no", "yes"] }`))
 		trainWithNoise(t, n, slices.Repeat([]*table.Table{without}, 4), 1, func(known Known, _ [32]byte) {
 			f, err := n.training.Adaptive.Load(n.state(known))
 			require.NoError(t, err)
+			if f.Nominates() {
+				return
+			}
 			vectors := func(rows *table.Table) (all [][]float64) {
 				f.Next().EachPatient(n.questions[0].usable(rows), func(v []float64) { all = append(all, slices.Clone(v)) })
 				return all

@@ -12,8 +12,8 @@ import (
 )
 
 // PrivateNetwork trains the network of a study's only question by DP-SGD, or by the sums of adaptive = TRUE. Each hospital adds the noise
-// of [privacy.AddNoise] to every word of every sum. As with [Noisy], the guarantee holds whatever the question selects, so no rule on
-// small groups applies. [Together.Answer] and [Together.Trainings] read its state.
+// of [privacy.AddNoise] to every word of every sum that [PrivateNetwork.NeedsNoise]. As with [Noisy], the guarantee holds whatever the
+// question selects, so no rule on small groups applies. [Together.Answer] and [Together.Trainings] read its state.
 type PrivateNetwork struct {
 	questions Together
 	training  *nnet.Private
@@ -50,6 +50,27 @@ func (t Together) WithSampling(s privacy.Settings, hospitals int) (*PrivateNetwo
 func (n *PrivateNetwork) SetSmallest(hospitals int) {
 	n.training.Spare = max(0, n.training.Hospitals-hospitals)
 }
+
+// For returns the network as one member trains it: the one with a number, from 1. The secret draws its nominations, and must serve no other
+// member or study.
+func (n *PrivateNetwork) For(member int, secret [32]byte) *PrivateNetwork {
+	own := *n.training
+	own.Nominator = nnet.Nominator{Member: member, Secret: secret}
+	return &PrivateNetwork{n.questions, &own}
+}
+
+// Nominations returns, by input, the unlisted texts that the member will show all others, so that they become levels.
+func (n *PrivateNetwork) Nominations(rows *table.Table) map[string][]string {
+	texts := map[string][]string{}
+	for _, one := range n.training.Nominations(n.questions[0].usable(rows)) {
+		input := n.training.Adaptive.Inputs[one.Input].Name
+		texts[input] = append(texts[input], one.Text)
+	}
+	return texts
+}
+
+// NeedsNoise is false for the sum that carries the nominations, which noise would destroy. They have passed a noisy threshold already.
+func (n *PrivateNetwork) NeedsNoise(known Known) bool { return n.training.NeedsNoise(n.state(known)) }
 
 // Questions returns the one question.
 func (n *PrivateNetwork) Questions() Together { return n.questions }

@@ -39,6 +39,7 @@ func trainWithAbsences(t testing.TB, n *PrivateNetwork, tables []*table.Table, s
 	for round := 0; n.Next(known) > 0; round++ {
 		number, _, _ := n.PrivateStep(known) // an error leaves no sum
 		sum := make([]int64, n.Next(known))
+		needsNoise := n.NeedsNoise(known)
 		for h, rows := range tables {
 			if isAway(number, h) {
 				continue
@@ -48,8 +49,10 @@ func trainWithAbsences(t testing.TB, n *PrivateNetwork, tables []*table.Table, s
 				before(known, sample)
 			}
 
-			words := n.Add(known, rows, sample)
-			privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, "noise", seed, round, h)))
+			words := n.For(1+h, sha256.Sum256(fmt.Append(nil, "secret", seed, h))).Add(known, rows, sample)
+			if needsNoise {
+				privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, "noise", seed, round, h)))
+			}
 			for i, word := range words {
 				sum[i] += word
 			}

@@ -33,10 +33,10 @@ type Effects struct {
 type Input struct {
 	Variable *table.Variable
 	Points   []Point
-	Missing  []float64 // the predictions for a missing value, if the model has a column for that
-	Size     float64   // the range of the predictions: of the class that varies most, or of the log hazard ratio
+	Apart    []Point // the values that lie on no axis, if the model has columns for them: heaps, unlisted texts and a gap
+	Size     float64 // the range of the predictions: of the class that varies most, or of the log hazard ratio
 
-	sizeOfValues float64 // the same without a missing value
+	sizeOfValues float64 // the same without a gap
 }
 
 // Point is one value of an input.
@@ -109,12 +109,22 @@ func vary(whole *fitted.Model, v *table.Variable) Input {
 	for i, predictions := range predict(m, v.Name, values) {
 		in.Points = append(in.Points, Point{values[i], predictions, v.Levels != nil && slices.Contains(joined, v.Levels[i])})
 	}
-	if findColumn(m.Network, fitted.Factor{Variable: v.Name, Function: table.ImputeIndicator}) != nil {
-		in.Missing = predict(m, v.Name, []float64{math.NaN()})[0]
-	}
 
+	setApart := func(x float64) {
+		in.Apart = append(in.Apart, Point{Value: x, Predictions: predict(m, v.Name, []float64{x})[0]})
+	}
+	for _, heap := range m.Network.Heaps(v) {
+		setApart(heap)
+	}
+	if findColumn(m.Network, fitted.Factor{Variable: v.Name, Function: table.UnlistedIndicator}) != nil {
+		setApart(table.Unlisted(0))
+	}
+	in.sizeOfValues = in.size(m.Scale)
+
+	if findColumn(m.Network, fitted.Factor{Variable: v.Name, Function: table.ImputeIndicator}) != nil {
+		setApart(math.NaN())
+	}
 	in.Size = in.size(m.Scale)
-	in.sizeOfValues = Input{Points: in.Points}.size(m.Scale)
 	return in
 }
 
@@ -134,11 +144,7 @@ func (in Input) size(scale fitted.Scale) (size float64) {
 // extremes returns the least and the greatest prediction of one output.
 func (in Input) extremes(output int) (low, high float64) {
 	low, high = math.Inf(1), math.Inf(-1)
-	if in.Missing != nil {
-		low, high = in.Missing[output], in.Missing[output]
-	}
-
-	for _, p := range in.Points {
+	for _, p := range slices.Concat(in.Points, in.Apart) {
 		if y := p.Predictions[output]; !math.IsNaN(y) {
 			low, high = min(low, y), max(high, y)
 		}
@@ -186,6 +192,10 @@ func grid(n *fitted.Network, v *table.Variable) (values []float64) {
 	}
 
 	c := findColumn(n, fitted.Factor{Variable: v.Name})
+	heaps := n.Heaps(v)
+	if c == nil && heaps != nil {
+		return heaps[:1]
+	}
 	if c == nil { // only its absence counts, so any value will do
 		return []float64{min(max(0, v.Range[0]), v.Range[1])}
 	}
@@ -201,7 +211,7 @@ func grid(n *fitted.Network, v *table.Variable) (values []float64) {
 		}
 		values = append(values, min(max(x, v.Range[0]), v.Range[1]))
 	}
-	return slices.Compact(values)
+	return slices.DeleteFunc(slices.Compact(values), func(x float64) bool { return slices.Contains(heaps, x) })
 }
 
 func findColumn(n *fitted.Network, f fitted.Factor) *fitted.Standardised {

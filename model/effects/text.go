@@ -2,10 +2,12 @@ package effects
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/model/table"
 )
 
 // maxNamed is the number of inputs that a terminal names.
@@ -38,15 +40,12 @@ func (e *Effects) CSV() string {
 
 	rows := [][]string{{"input", "value", "unit", "joined", "class", "prediction"}}
 	for _, in := range e.Inputs {
-		add := func(value string, p Point) {
+		for _, p := range slices.Concat(in.Points, in.Apart) {
 			for i, y := range p.Predictions {
+				value := in.formatValue(p.Value)
 				rows = append(rows, []string{in.Variable.Name, value, in.Variable.Unit, strconv.FormatBool(p.IsJoined), classes[i], formatCell(y)})
 			}
 		}
-		for _, p := range in.Points {
-			add(in.formatValue(p.Value), p)
-		}
-		add("", Point{Predictions: in.Missing})
 	}
 	return words.CSV(rows)
 }
@@ -54,6 +53,10 @@ func (e *Effects) CSV() string {
 // formatValue writes a value as a table has it.
 func (in Input) formatValue(x float64) string {
 	switch {
+	case table.IsUnlisted(x):
+		return "any other text"
+	case math.IsNaN(x):
+		return ""
 	case in.Variable.Levels != nil:
 		return in.Variable.Levels[int(x)]
 	case in.Variable.Date:

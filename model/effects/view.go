@@ -223,8 +223,8 @@ func (e *Effects) listNotes(in Input) (notes []string) {
 	if joined != nil {
 		notes = append(notes, "○ Joined with another level: "+words.And(joined)+".")
 	}
-	if in.Missing != nil {
-		notes = append(notes, e.describe("If it is missing", in.Missing))
+	for _, p := range in.Apart {
+		notes = append(notes, e.describe("If it is "+cmp.Or(in.formatValue(p.Value), "missing"), p.Predictions))
 	}
 	return notes
 }

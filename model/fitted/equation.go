@@ -17,13 +17,15 @@ type Equation struct {
 	Levels    []string       `json:"levels,omitempty"`
 	Intercept []float64      `json:"intercept"`
 	Terms     []EquationTerm `json:"terms"`
+	// Codes has, by variable, the numbers that count as missing.
+	Codes map[string][]float64 `json:"codes,omitempty"`
 }
 
-// EquationTerm is a number, the indicator of a level, or the indicator of a missing value.
+// EquationTerm is a number, or the indicator of a level, a heap, unlisted texts or a missing value.
 type EquationTerm struct {
 	Factor
 	Coefficients []float64 `json:"coefficients"`
-	// Filled is the term's value if its variable is missing. Without it, such a patient has no prediction.
+	// Filled is the term's value if its variable is missing, and a number's own at its heaps. Without it, such a patient has no prediction.
 	Filled *float64 `json:"filled,omitempty"`
 	// A recorded number below Low or above High counts as that cutoff.
 	Low  *float64 `json:"low,omitempty"`
@@ -40,10 +42,10 @@ func (m *Model) Equation() *Equation {
 	}
 	n := m.Network
 	output := n.Layers()[0]
-	e := &Equation{Scale: m.Scale, Levels: n.Levels, Intercept: slices.Clone(output.Bias), Terms: []EquationTerm{}}
+	e := &Equation{Scale: m.Scale, Levels: n.Levels, Intercept: slices.Clone(output.Bias), Terms: []EquationTerm{}, Codes: n.Codes}
 
 	for j, c := range n.Columns {
-		if len(c.Factors) != 1 || c.Factors[0].Function != "" && !c.Factors[0].indicatesGap() {
+		if len(c.Factors) != 1 || c.Factors[0].Function != "" && !c.Factors[0].isIndicator() {
 			return nil
 		}
 
@@ -85,7 +87,7 @@ func (m *Model) termOf(c Standardised) (term EquationTerm, origin, slope float64
 
 	origin, slope = c.Mean, 1/c.SD
 	size := c.SD
-	if term.Level != "" || term.indicatesGap() {
+	if term.isIndicator() {
 		// An indicator has two values, so its cutoffs only change the line through them.
 		step := cut(1) - cut(0)
 		origin, slope, size = (c.Mean-cut(0))/cmp.Or(step, 1), step/c.SD, 1

@@ -8,6 +8,7 @@ import (
 	"io"
 	"math"
 	"slices"
+	"strconv"
 
 	"consilium/internal/base/strict"
 	"consilium/model/formula"
@@ -67,15 +68,30 @@ type Column struct {
 	Factors []Factor `json:"factors,omitempty"`
 }
 
-// Factor is a number, a function of a number, or an indicator: 1 for patients with a level and 0 for others.
+// Factor is a number, a function of a number, or an indicator: 1 for patients with a level and 0 for others. A number's level is a [Heap].
 type Factor struct {
 	Variable string  `json:"variable"`
 	Level    string  `json:"level,omitempty"`
-	Function string  `json:"function,omitempty"` // log, sqrt, ns, or is.na for the indicator of a gap
+	Function string  `json:"function,omitempty"` // log, sqrt, ns, or for an indicator is.na or unlisted
 	Spline   *Spline `json:"spline,omitempty"`   // if the function is ns
 }
 
+// Heap returns the indicator of one value of a number. A network that has it gives that value the centre of the number's own column.
+func Heap(variable string, value float64) Factor {
+	return Factor{Variable: variable, Level: strconv.FormatFloat(value, 'f', -1, 64)}
+}
+
+// heap returns the value that a number's factor indicates, and reports whether there is one.
+func (f Factor) heap() (float64, bool) {
+	value, err := strconv.ParseFloat(f.Level, 64)
+	return value, err == nil
+}
+
 func (f Factor) indicatesGap() bool { return f.Function == table.ImputeIndicator }
+
+func (f Factor) isIndicator() bool {
+	return f.Level != "" || f.indicatesGap() || f.Function == table.UnlistedIndicator
+}
 
 // Coefficient is a column's weight. It is null where the study had no patients whose column is not 0, or all of them had the same
 // outcome.
@@ -158,6 +174,8 @@ func (m *Model) check() error {
 
 func (m *Model) checkFactor(f Factor) error {
 	v := m.Dictionary.Find(f.Variable)
+	value, isNumber := f.heap()
+	isOpen := m.Network != nil && m.Offset == nil && m.Network.OpenLevels
 	switch {
 	case v == nil:
 		var names []string
@@ -166,6 +184,8 @@ func (m *Model) checkFactor(f Factor) error {
 		}
 		return unknown("variable", f.Variable, names)
 	case m.Network != nil && m.Offset == nil && f == Factor{Variable: f.Variable, Function: table.ImputeIndicator}:
+	case isOpen && v.Levels != nil && f == Factor{Variable: f.Variable, Function: table.UnlistedIndicator}:
+	case isOpen && v.Levels == nil && isNumber && f == Heap(f.Variable, value):
 	case v.Levels != nil && !slices.Contains(v.Levels, f.Level):
 		return unknown("level of "+v.Name, f.Level, v.Levels)
 	case v.Levels == nil && f.Level != "" || v.Levels != nil && f.Function != "":

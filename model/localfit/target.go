@@ -75,7 +75,7 @@ func codeOf(level string, c formula.Column) (code float64, found bool) {
 
 // withTerms returns the table as the model reads it, with terms such as I(age^2), which only the model's dictionary defines.
 func withTerms(m *fitted.Model, t *table.Table) (*table.Table, error) {
-	own := &table.Table{Dictionary: m.Dictionary, Rows: t.Rows, Columns: maps.Clone(t.Columns)}
+	own := &table.Table{Dictionary: m.Dictionary, Rows: t.Rows, Columns: maps.Clone(t.Columns), Unlisted: t.Unlisted}
 	for _, v := range m.Dictionary.Variables {
 		if t.Dictionary.Find(v.Name) != nil {
 			continue

@@ -78,6 +78,16 @@ func (g *graph) text(value string) string {
 	return g.constant(typeString, nil, func(b []byte) []byte { return text(b, 6, value) })
 }
 
+// texts adds a constant vector.
+func (g *graph) texts(values []string) string {
+	return g.constant(typeString, []int{len(values)}, func(b []byte) []byte {
+		for _, value := range values {
+			b = text(b, 6, value)
+		}
+		return b
+	})
+}
+
 // axis is a constant that names the columns' dimension.
 func (g *graph) axis() string {
 	return g.constant(typeInt64, []int{1}, func(b []byte) []byte { return text(b, 9, string(binary.LittleEndian.AppendUint64(nil, 1))) })

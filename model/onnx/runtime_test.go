@@ -276,7 +276,7 @@ func TestIndicatorsOfGapsAndTheCutoffInAnotherRuntime(t *testing.T) {
 	}
 	m := &fitted.Model{Scale: fitted.Value, Network: network, Dictionary: d}
 
-	options := table.Options{Tolerance: &table.Tolerance{Codes: network.CodesBeyondCutoff(), Predicts: true}}
+	options := table.Options{Tolerance: &table.Tolerance{Codes: network.MissingCodes(), Predicts: true}}
 	text := "dose,ward\n1,east\n1e6,west\n-1e12,east\nNA,west\n1,annex\n999,west\n"
 	rows, _, err := table.Read([]byte(text), &table.Mapping{Lenient: true, Options: options}, d)
 	require.NoError(t, err)
@@ -318,6 +318,54 @@ func TestChosenUnitsInAnotherRuntime(t *testing.T) {
 		t.Fatal("no units were chosen")
 	}
 	same(t, m, rows)
+}
+
+// TestOpenLevelsAndHeapsInAnotherRuntime gives onnxruntime the cells as a hospital has written them.
+func TestOpenLevelsAndHeapsInAnotherRuntime(t *testing.T) {
+	d, err := table.ParseDictionary([]byte("missing = ['na']\n[variable]\ndose = { range = [-4294967296, 4294967296] }\n" +
+		"ward = { levels = ['east', 'west'] }\nsmoker = { levels = ['no', 'yes'] }\nstay = { range = [-1e9, 1e9] }"))
+	require.NoError(t, err)
+
+	export := "dose,ward,smoker,stay\n"
+	inputs := map[string][]any{}
+	for row := range 1200 {
+		dose := []float64{0, 999, -9, float64(40 + row%41)}[min(3, row%5+row%400/5*(row%5/2))]
+		ward := []string{"east", "WEST", "North Wing", "NA", "", fmt.Sprint("annex ", row)}[row%6]
+		smoker := []string{"no", "Ja", "0", "yes", "TRUE", "nein", "oui"}[row%7]
+		export += fmt.Sprintf("%v,%s,%s,%d\n", dose, ward, smoker, 3*(row%6)+2*(row%5)+row%7%2)
+		for name, cell := range map[string]any{"dose": dose, "ward": ward, "smoker": smoker} {
+			inputs[name] = append(inputs[name], cell)
+		}
+	}
+	read := func(d *table.Dictionary) *table.Table {
+		tolerance := &table.Tolerance{Outcome: []string{"stay"}, OpenLevels: true}
+		rows, _, err := table.Read([]byte(export), &table.Mapping{Options: table.Options{Tolerance: tolerance}}, d)
+		require.NoError(t, err)
+		return rows
+	}
+
+	q, err := analysis.Ask("nnet(stay ~ ., adaptive = TRUE, revision = 5)", analysis.Context{Dictionary: d, Private: true})
+	require.NoError(t, err)
+	n, err := analysis.Together{q}.WithSampling(privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 1}, 1)
+	require.NoError(t, err)
+	known, rows := analysis.Known{}, read(d)
+	for n.Next(known) > 0 {
+		known, err = n.Take(known, n.For(1, [32]byte{}).Add(known, rows, [32]byte{}))
+		require.NoError(t, err)
+	}
+
+	m := n.Questions().Answer(known)[0].Model
+	for _, want := range []string{"[dose = 0]", "[dose = 999]", "[ward = North Wing]", "unlisted(ward)", "is.na(ward)"} {
+		if !strings.Contains(m.Formula, want) {
+			t.Errorf("%s lacks %s", m.Formula, want)
+		}
+	}
+	got := runOn(t, m, inputs).Predictions
+	for row, want := range m.Predict(read(m.Dictionary)) {
+		if got[row] == nil || !(math.Abs(*got[row]-want) <= 1e-9) {
+			t.Fatalf("row %d: onnxruntime says %v, and this program %v", row, first(got[row:row+1]), want)
+		}
+	}
 }
 
 func TestHeartInAnotherRuntime(t *testing.T) {

@@ -25,7 +25,7 @@ func ToleranceOf(questions []string, s Selection) *table.Tolerance {
 		return nil
 	}
 
-	t := &table.Tolerance{Outcome: call.Outcome.Names(), Population: s.Population, IsPrivate: isPrivate}
+	t := &table.Tolerance{Outcome: call.Outcome.Names(), Population: s.Population, IsPrivate: isPrivate, OpenLevels: isPrivate}
 	if subset, has := call.Arguments["subset"]; has {
 		t.Selecting = subset.Names()
 	}

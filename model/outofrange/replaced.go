@@ -3,7 +3,6 @@ package outofrange
 import (
 	"cmp"
 	"math"
-	"slices"
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/result"
@@ -12,18 +11,9 @@ import (
 
 // This file finds the signs of a wrong column, which a network with tolerant = TRUE must not hide.
 
-// Suspect is a variable that is replaced for so many patients that the table may have another unit, language or column.
-type Suspect struct {
-	Variable string
-	// MayBeRare says that the table shares some levels with a private draft, which has probably dropped the others as rare.
-	MayBeRare bool
-}
-
-// RareLevels explains a [Suspect] that MayBeRare.
-const RareLevels = "A study with differential privacy lists only the answers that are common at its proposer."
-
-// Suspects returns those of some variables that are replaced for over a tenth of the patients with a value, unless these are very few.
-func Suspects(t *table.Table, variables []string) (all []Suspect) {
+// Suspects returns those of some variables that are replaced for over a tenth of the patients with a value, unless these are very few. The
+// table may have another unit, language or column for them.
+func Suspects(t *table.Table, variables []string) (all []string) {
 	for _, v := range t.Dictionary.Entries(variables) {
 		replaced := countFates(t, v.Name, table.Fate.IsSuspect)
 		if replaced < result.MinCount {
@@ -32,8 +22,7 @@ func Suspects(t *table.Table, variables []string) (all []Suspect) {
 
 		hasValue := func(row int) bool { return !math.IsNaN(t.Columns[v.Name][row]) || t.Replaced[v.Name][row].IsSuspect() }
 		if 10*replaced > t.CountPatients(hasValue) {
-			sharesLevel := v.Levels != nil && table.CountValues(t.Columns[v.Name], math.IsNaN) < t.Rows
-			all = append(all, Suspect{v.Name, sharesLevel && slices.Equal(t.Dictionary.Missing, table.FixedMissing)})
+			all = append(all, v.Name)
 		}
 	}
 	return all

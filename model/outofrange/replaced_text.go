@@ -31,7 +31,7 @@ func describeReplaced(t *table.Table, variables []string) (lines []string) {
 			n := countFates(t, v.Name, func(fate table.Fate) bool { return fate == f.fate })
 			sentence := f.text
 			switch {
-			case n == 0:
+			case n == 0, f.fate == table.Unknown && t.Unlisted[v.Name] != nil: // an unlisted text is not replaced
 				continue
 			case f.fate.IsSuspect() && t.Dictionary.Find(v.Name).NamesOnlyCentres(2*n > t.CountPatients(nil)):
 				sentence = ownCentre

@@ -85,6 +85,8 @@ func equationTerm(f fitted.Factor, v *table.Variable) string {
 	switch {
 	case f.Function == table.ImputeIndicator:
 		return "[" + f.Variable + " is missing]"
+	case f.Function == table.UnlistedIndicator:
+		return "[" + f.Variable + " is any other text]"
 	case f.Level == "" && v.Date:
 		return f.Variable + " (days since 1970-01-01)"
 	case f.Level == "" && v.Unit != "":
@@ -110,6 +112,9 @@ func equationRules(e *fitted.Equation, m *fitted.Model) []string {
 	if hasAny(func(t fitted.EquationTerm) bool { return t.Low != nil }) {
 		values = append(values, "A number beyond a cutoff counts as that cutoff.")
 	}
+	if hasAny(func(t fitted.EquationTerm) bool { return t.Level != "" && m.Dictionary.Find(t.Variable).Levels == nil }) {
+		values = append(values, "Where a number has a value in brackets, its own row counts as if it were missing.")
+	}
 	if values != nil {
 		rules = append(rules, strings.Join(values, " "))
 	}
@@ -131,6 +136,9 @@ func equationRules(e *fitted.Equation, m *fitted.Model) []string {
 		rules = append(rules, "Levels that add nothing: "+strings.Join(others, "; ")+".")
 	}
 
+	if m.Network.OpenLevels {
+		return append(rules, describeOpenLevels(e)...)
+	}
 	if m.Network.Tolerant {
 		return append(rules, "Any other text counts as missing.")
 	}
@@ -139,4 +147,13 @@ func equationRules(e *fitted.Equation, m *fitted.Model) []string {
 		unlearned = append(unlearned, name+" = "+strings.Join(m.Network.Joined[name], ", "))
 	}
 	return append(rules, "The equation does not hold for "+words.And(unlearned)+".")
+}
+
+// describeOpenLevels says what a private model makes of the values that its equation does not name.
+func describeOpenLevels(e *fitted.Equation) []string {
+	rules := []string{"A synonym of a level, such as ja for yes, counts as that level. Any other text is not missing, and is no level."}
+	if len(e.Codes) > 0 {
+		rules = append(rules, "Codes such as 999, far from a number's values, count as missing. The model's file lists them.")
+	}
+	return rules
 }

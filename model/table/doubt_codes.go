@@ -13,8 +13,7 @@ import (
 // network may take them for the most extreme values.
 
 // codeLike has the numbers that exports use as such codes. A heap of any other number, such as 365 days of follow-up, is usually real.
-var codeLike = asSet(append([]float64{0, 9.9, 9.99, 77, 88, 99.99, 777, 997, 998, 999.99, 7777, 8888, 9998, 9999.9, 88888, 9999999,
-	-77, -88, -99.9, -888, -999.9, -99999}, MissingCodes...))
+var codeLike = asSet(UsualCodes)
 
 // doubtNumbers asks about a computed target's codes and its unit. values has its numbers before any rounding or replacement.
 func (o *loader) doubtNumbers(t *target, values []float64) {

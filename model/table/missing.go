@@ -12,6 +12,7 @@ import "math"
 const (
 	invalidBits    = 0x7ff8_0000_0000_0100
 	outOfRangeBits = 0x7ff8_0000_0000_0200
+	unlistedBits   = 0x7ff8_0001_0000_0000 // and an index in the lower half
 )
 
 // InvalidCell stands for an invalid value in a table that is written for a node to read again. An empty cell would become a gap.
@@ -29,7 +30,16 @@ func IsOutOfRange(x float64) bool { return math.Float64bits(x) == outOfRangeBits
 // IsInvalid reports whether x is [Invalid] or [OutOfRange].
 func IsInvalid(x float64) bool { return math.Float64bits(x) == invalidBits || IsOutOfRange(x) }
 
-// IsGap reports whether x is any other NaN: an empty cell, a usual spelling such as NA, or a declared code.
+// Unlisted returns the NaN for the text with an index in [Table.Unlisted]. It is a gap for all but a model with open levels.
+func Unlisted(index int) float64 { return math.Float64frombits(unlistedBits | uint64(uint32(index))) }
+
+// IsUnlisted reports whether x is [Unlisted].
+func IsUnlisted(x float64) bool { return math.Float64bits(x)>>32 == unlistedBits>>32 }
+
+// UnlistedIndex is the inverse of [Unlisted].
+func UnlistedIndex(x float64) int { return int(uint32(math.Float64bits(x))) }
+
+// IsGap reports whether x is any other NaN: an empty cell, a usual spelling such as NA, a declared code, or [Unlisted].
 func IsGap(x float64) bool { return math.IsNaN(x) && !IsInvalid(x) }
 
 // derivedGap returns the NaN for a row in which an expression over some columns has no result. It is a gap if an input is a gap and none
@@ -49,7 +59,7 @@ func derivedGap(inputs [][]float64, row int) float64 {
 
 // ValueBits is math.Float64bits without the reason, for keys and hashes in which all cells without a value are equal.
 func ValueBits(x float64) uint64 {
-	if IsInvalid(x) {
+	if IsInvalid(x) || IsUnlisted(x) {
 		x = math.NaN()
 	}
 	return math.Float64bits(x)

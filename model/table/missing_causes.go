@@ -8,8 +8,11 @@ import (
 	"consilium/internal/base/words"
 )
 
-// missingValue is the reason of a [MissingCause] that counts gaps.
-const missingValue = "missing"
+// These are the reasons of a [MissingCause] that counts gaps, or a category's other texts.
+const (
+	missingValue = "missing"
+	notListed    = "not a listed level"
+)
 
 // MissingCause counts the rows in which a variable has no value for one reason.
 type MissingCause struct {
@@ -22,10 +25,13 @@ type MissingCause struct {
 func MissingCauses(variable string, values []float64) (causes []MissingCause) {
 	gaps := MissingCause{Variable: variable, Reason: missingValue}
 	outside := MissingCause{Variable: variable, Reason: "out of range"}
+	unlisted := MissingCause{Variable: variable, Reason: notListed}
 	others := MissingCause{Variable: variable, Reason: "invalid"}
 	for _, x := range values {
 		switch {
 		case !math.IsNaN(x):
+		case IsUnlisted(x):
+			unlisted.Rows++
 		case IsGap(x):
 			gaps.Rows++
 		case IsOutOfRange(x):
@@ -35,7 +41,7 @@ func MissingCauses(variable string, values []float64) (causes []MissingCause) {
 		}
 	}
 
-	for _, c := range []MissingCause{gaps, outside, others} {
+	for _, c := range []MissingCause{gaps, outside, unlisted, others} {
 		if c.Rows > 0 {
 			causes = append(causes, c)
 		}

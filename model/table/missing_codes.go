@@ -9,10 +9,19 @@ import (
 // MissingCodes are numbers that often mean missing, and probably do so where they are far from all other values.
 var MissingCodes = []float64{-1, -7, -8, -9, -99, -999, -9999, 99, 99.9, 888, 999, 999.9, 9999, 99999, 999999}
 
+// UsualCodes has 0 and then all other numbers that exports use for "not measured". Stored private studies refer to them by index.
+var UsualCodes = append([]float64{0, 9.9, 9.99, 77, 88, 99.99, 777, 997, 998, 999.99, 7777, 8888, 9998, 9999.9, 88888, 9999999,
+	-77, -88, -99.9, -888, -999.9, -99999}, MissingCodes...)
+
 // CodesBeyond returns the [MissingCodes] that lie far outside a range. A tolerant network takes them for gaps, because clipping would make their
 // patients look the most extreme of all. Exported models and stored studies depend on this rule, so it never changes.
-func CodesBeyond(low, high float64) []float64 {
-	return slices.DeleteFunc(slices.Clone(MissingCodes), func(code float64) bool {
+func CodesBeyond(low, high float64) []float64 { return beyond(MissingCodes, low, high) }
+
+// UsualCodesBeyond is [CodesBeyond] for the [UsualCodes] other than 0, which is as often a real value.
+func UsualCodesBeyond(low, high float64) []float64 { return beyond(UsualCodes[1:], low, high) }
+
+func beyond(codes []float64, low, high float64) []float64 {
+	return slices.DeleteFunc(slices.Clone(codes), func(code float64) bool {
 		factor := 1.5
 		if math.Abs(code) < 888 { // an age of 99 is no code, even if the range ends at 60
 			factor = 5

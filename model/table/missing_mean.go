@@ -11,6 +11,9 @@ const ImputeTypical = "typical"
 // ImputeIndicator names the function of a model file that is 1 where a variable has a gap, and 0 where it has a value.
 const ImputeIndicator = "is.na"
 
+// UnlistedIndicator names the function that is 1 where a category is [Unlisted], and 0 where it has a level.
+const UnlistedIndicator = "unlisted"
+
 // recorded is stored in every home's memory of earlier studies, so it never changes.
 const recorded = " is recorded"
 

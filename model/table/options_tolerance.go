@@ -18,6 +18,8 @@ type Tolerance struct {
 	Predicts bool // the rows are new patients, and enter no sum
 	// IsPrivate is for adaptive = TRUE. No value then depends on another patient's, since noise covers only a patient's own contribution.
 	IsPrivate bool
+	// OpenLevels says that an input's synonyms are read as its levels, and that its other texts are kept in [Table.Unlisted].
+	OpenLevels bool
 }
 
 // OutcomeRole says how an outcome's variables enter the sums.
@@ -36,7 +38,7 @@ const (
 	Valid       Fate = iota // or missing in the export
 	Nearest                 // a number out of range has become the nearest valid one
 	AtLimit                 // a text such as "> 89" has become its limit
-	Unknown                 // an unknown level or any other text has become a gap
+	Unknown                 // an unknown level or any other text has become a gap, or is [Unlisted]
 	MissingCode             // a code such as 999 has become a gap
 	Dropped                 // it has become a gap because most of the column is out of range
 	AsRecorded              // a number out of range stays, since only its rank or a comparison is used

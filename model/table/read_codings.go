@@ -3,6 +3,7 @@ package table
 import (
 	"fmt"
 	"slices"
+	"strconv"
 )
 
 // A hospital that codes a flag 1 and 2, where the dictionary has 0 and 1, seems to have only an unknown level. But its 1 means no, and is
@@ -34,7 +35,7 @@ func (o *loader) checkCodings() {
 		f.Message = fmt.Sprintf("no row has %s, but %s is common, so this table may have another coding", tomlText(absent), tomlText(own[0].text))
 
 		// The code that both have needs its meaning, too.
-		for _, code := range t.variable.codes() {
+		for _, code := range t.flagCodes() {
 			if code != absent {
 				own = append(own, &invalidText{text: code})
 			}
@@ -60,13 +61,21 @@ func (v *Variable) codes() []string {
 	return v.Levels
 }
 
+// flagCodes returns the texts by which a table may write a category's levels as numbers. Open levels take 0 and 1 for no and yes.
+func (t *target) flagCodes() []string {
+	if no, isFlag := t.variable.synonymOf("0"); t.open != nil && isFlag && t.variable.Levels[no] != "0" {
+		return []string{strconv.Itoa(no), strconv.Itoa(1 - no)}
+	}
+	return t.variable.codes()
+}
+
 // otherCoding returns, for a variable with two numbers as levels, the one that no row has, and the other numbers that five patients share.
 func (t *target) otherCoding() (absent string, own []*invalidText) {
 	isText := func(text string) bool {
 		_, isNumber := parseAnyNumber([]byte(text), '.')
 		return !isNumber
 	}
-	codes := t.variable.codes()
+	codes := t.flagCodes()
 	lacking := slices.IndexFunc([]float64{0, 1}, func(level float64) bool { return !slices.Contains(t.column.Values, level) })
 	if len(codes) != 2 || lacking < 0 || slices.ContainsFunc(codes, isText) {
 		return "", nil

@@ -43,7 +43,7 @@ func (o *loader) decideNewCodings() {
 		case own == nil, v.NamesOnlyCentres(true):
 			continue
 		case t.hasShiftedCodes(f.unknownTexts):
-			for code, text := range v.codes() {
+			for code, text := range t.flagCodes() {
 				if slices.Contains(t.column.Values, float64(code)) {
 					meanings[text] = "…"
 				}

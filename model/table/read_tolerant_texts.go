@@ -14,9 +14,12 @@ import (
 // maxUnknownOutcomes is the share of an outcome's smallest class that may have another value.
 const maxUnknownOutcomes = 1. / 10
 
-// dropUnknown makes gaps of an input's invalid values. They must not form a level "other": two such levels that differ by one patient would
-// pass the rule on groups, and reveal that patient's row.
+// dropUnknown makes gaps of an input's invalid values. In exact sums they must not form a level "other": two such levels that differ by one
+// patient would pass the rule on groups, and reveal that patient's row.
 func (t *target) dropUnknown() {
+	if t.open != nil {
+		t.replaceWhere(IsUnlisted, Unknown, func(x float64) float64 { return x })
+	}
 	if t.treatment == asInput {
 		t.replaceWhere(func(x float64) bool { return IsInvalid(x) && !IsOutOfRange(x) }, Unknown,
 			func(float64) float64 { return math.NaN() })
@@ -31,9 +34,11 @@ func (o *loader) tolerateFindings() {
 		switch {
 		case f.unknownTexts == nil || t == nil || t.treatment == asDeclared:
 			continue
+		case t.open != nil:
+			f.Message += ", and kept as unlisted"
 		case f.Decide && f.proposed.hasSynonymOf(t.variable.Levels):
 			continue
-		case t.treatment == asInput && o.doubtTexts(t, f):
+		case t.treatment == asInput && !o.mapping.Options.Tolerance.IsPrivate && o.doubtTexts(t, f):
 			continue
 		case t.treatment == asInput:
 			f.Message += ", and counted as missing"

@@ -25,9 +25,12 @@ func (t *Table) CSV(variables []string) []byte {
 		for i, name := range variables {
 			v := byName[name]
 			value := t.Columns[name][row]
-			if v.File != nil && !math.IsNaN(value) {
+			switch {
+			case v.File != nil && !math.IsNaN(value):
 				cells[i] = t.Files[name][int(value)]
-			} else {
+			case IsUnlisted(value):
+				cells[i] = t.Unlisted[name][UnlistedIndex(value)]
+			default:
 				cells[i] = v.text(value)
 			}
 		}

@@ -125,6 +125,9 @@ func SampledUpdate(w Work, key noiseKey, purpose protocol.Hash, state []byte, su
 	if program, trains := w.(External); trains && program.Helps() {
 		return update, nil
 	}
+	if network, trains := w.(interface{ needsNoise(state []byte) bool }); trains && !network.needsNoise(state) {
+		return update, nil
+	}
 	return update, key.AddNoise(purpose, state, update)
 }
 

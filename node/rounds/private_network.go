@@ -67,6 +67,12 @@ func (w PrivateNetwork) UpdateWithSurplus(state []byte, seed [32]byte, surplus i
 	return w.Network.AddWithSurplus(known, w.Rows, seed, surplus), nil
 }
 
+// needsNoise is false for the sum that carries the nominations.
+func (w PrivateNetwork) needsNoise(state []byte) bool {
+	var known analysis.Known
+	return known.UnmarshalBinary(state) != nil || w.Network.NeedsNoise(known)
+}
+
 // Apply returns what is known after the sum.
 func (w PrivateNetwork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
 	return afterSum(state, func(known analysis.Known) (analysis.Known, error) { return w.Network.Take(known, sum) })

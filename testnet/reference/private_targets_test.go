@@ -123,34 +123,47 @@ func (r reading) trainExactly(t *testing.T, tables ...*table.Table) *fitted.Mode
 	return nil
 }
 
-// trainPrivately returns the model at ε = 3, or nil if it is refused. The largest hospital misses so many gradients from the fifth on.
-func (r reading) trainPrivately(t *testing.T, tables []*table.Table, seed, missed int) *fitted.Model {
-	largest := slices.MaxFunc(tables, func(a, b *table.Table) int { return a.Rows - b.Rows })
-	network, known := r.sumPrivately(t, tables, seed, largest, missed)
+// absence says whether a hospital misses a sum, given the sum's number and its place beside the gradients: it is negative before them,
+// and then counts the sums from 1. A nil absence says that nobody does.
+type absence func(hospital *table.Table, number, place int) bool
+
+// missing returns the absence of a hospital from some places.
+func missing(absent *table.Table, from, to int) absence {
+	return func(hospital *table.Table, _, place int) bool { return hospital == absent && place >= from && place <= to }
+}
+
+func largest(tables []*table.Table) *table.Table {
+	return slices.MaxFunc(tables, func(a, b *table.Table) int { return a.Rows - b.Rows })
+}
+
+// trainPrivately returns the model at ε = 3, or nil if it is refused.
+func (r reading) trainPrivately(t *testing.T, tables []*table.Table, seed int, isAway absence) *fitted.Model {
+	network, known := r.sumPrivately(t, tables, seed, isAway)
 	return network.Answer(known)[0].Model
 }
 
-// sumPrivately returns the final state, when a hospital has missed so many sums from the fifth gradient on. Each sum has the noise that
-// nodes add, which suffices if one member subtracts its own.
-func (r reading) sumPrivately(t *testing.T, tables []*table.Table, seed int, absent *table.Table, missed int) (analysis.Together, analysis.Known) {
+// sumPrivately returns the final state. Each sum has the noise that nodes add, which suffices if one member subtracts its own.
+func (r reading) sumPrivately(t *testing.T, tables []*table.Table, seed int, isAway absence) (analysis.Together, analysis.Known) {
 	smallest := max(3, len(tables)-1)
 	n, err := r.ask(t, analysis.Context{Private: true}).WithSampling(privacy.Settings{Epsilon: 3, Delta: 1e-5, Noises: smallest - 1}, len(tables))
 	require.NoError(t, err)
 	n.SetSmallest(smallest)
 
 	known := analysis.Known{}
-	isPastFifth := false
-	for round := 0; n.Next(known) > 0; round++ {
-		present := slices.Clone(tables)
-		if isPastFifth = isPastFifth || n.Questions().TrainingRound(known) == 5; isPastFifth && missed > 0 {
-			missed--
-			present = slices.DeleteFunc(present, func(rows *table.Table) bool { return rows == absent })
+	for place := -1; n.Next(known) > 0; {
+		number, _, _ := n.PrivateStep(known) // an error leaves no sum
+		if place > 0 || n.Questions().TrainingRound(known) > 0 {
+			place = max(0, place) + 1
 		}
+		present := slices.DeleteFunc(slices.Clone(tables), func(rows *table.Table) bool { return isAway != nil && isAway(rows, number, place) })
 
 		sum := make([]int64, n.Next(known))
-		for h, rows := range present {
-			words := n.AddWithSurplus(known, rows, [32]byte{}, len(present)-smallest)
-			privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, seed, round, h)))
+		for _, rows := range present {
+			h := slices.Index(tables, rows)
+			words := n.For(1+h, sha256.Sum256(fmt.Append(nil, seed, h))).AddWithSurplus(known, rows, [32]byte{}, len(present)-smallest)
+			if n.NeedsNoise(known) {
+				privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, seed, number, h)))
+			}
 			for i, word := range words {
 				sum[i] += word
 			}
@@ -234,7 +247,7 @@ func (k task) measure(t *testing.T, splits int) figures {
 
 			judge := func(name string, r reading) (own float64) {
 				train, test := r.split(fold, patients)
-				network, known := r.sumPrivately(t, train, fold, nil, 0)
+				network, known := r.sumPrivately(t, train, fold, nil)
 				m := network.Answer(known)[0].Model
 				own = auc(m, test)
 				f.add(name+": AUC less the exact one", own-pooled)
@@ -255,7 +268,7 @@ func (k task) measure(t *testing.T, splits int) figures {
 			judge("mlp", network)
 			full := judge("regression", regression)
 			if train, test := regression.split(fold, 0); len(train) > 3 {
-				f.add("cost of an absence", full-auc(regression.trainPrivately(t, train, fold, 11), test))
+				f.add("cost of an absence", full-auc(regression.trainPrivately(t, train, fold, missing(largest(train), 5, 15)), test))
 			}
 		}
 	}
@@ -286,8 +299,8 @@ func TestThePrivateDefaultMeetsItsTargetsOnRealCentres(t *testing.T) {
 	}
 
 	for _, name := range []string{"regression", "mlp"} {
-		if gaps := byTask[name+": AUC less the exact one"]; !(median(gaps) >= -0.01) || !(slices.Min(gaps) >= -0.03) {
-			t.Errorf("%s: the AUCs less the exact ones are %.3f, want a median of at least -0.01, and none below -0.03", name, gaps)
+		if gaps := byTask[name+": AUC less the exact one"]; !(median(gaps) >= -0.005) || !(slices.Min(gaps) >= -0.03) {
+			t.Errorf("%s: the AUCs less the exact ones are %.3f, want a median of at least -0.005, and none below -0.03", name, gaps)
 		}
 		if optimism := stat.Mean(byTask[name+": AUC as if left out, less the true one"], nil); !(math.Abs(optimism) <= 0.01) {
 			t.Errorf("%s: without each patient's own influence the AUC is off by %+.3f on average, want at most 0.01", name, optimism)
@@ -304,6 +317,51 @@ func TestThePrivateDefaultMeetsItsTargetsOnRealCentres(t *testing.T) {
 	}
 }
 
+func TestThePrivateDefaultToleratesAnAbsenceFromItsPreparation(t *testing.T) {
+	const preparingSums = 10 // of a regression
+
+	tasks := binaryTasks
+	if long.IsSampled() {
+		tasks = []task{tasks[0], tasks[5], tasks[9]}
+	}
+
+	costs := figures{} // each task's mean over the splits
+	for _, k := range tasks {
+		r := k.read(t).read(t, outcome.Request{IsPrivate: true})
+		if len(r.tables) < 4 { // a sum needs three
+			continue
+		}
+
+		own := figures{}
+		for fold := range long.Size(3, 2, 3) {
+			train, test := r.split(fold, 0)
+			full := auc(r.trainPrivately(t, train, fold, nil), test)
+			judge := func(name string, isAway absence) {
+				if m := r.trainPrivately(t, train, fold, isAway); m != nil {
+					own.add(name, full-auc(m, test))
+				} else {
+					t.Logf("%s is refused without %s", k, name)
+				}
+			}
+
+			judge("all preparing sums", missing(largest(train), -1, -1))
+			for missed := 1; missed <= preparingSums; missed++ {
+				judge(fmt.Sprintf("sum %2d", missed), func(h *table.Table, number, _ int) bool { return h == largest(train) && number == missed })
+			}
+		}
+		for name, values := range own {
+			costs.add(name, stat.Mean(values, nil))
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(costs)) {
+		t.Logf("without %s: median cost %.3f, worst %.3f, in %d tasks", name, median(costs[name]), slices.Max(costs[name]), len(costs[name]))
+		if limit := long.Size(5, 10, 5); !(median(costs[name]) <= float64(limit)/1000) {
+			t.Errorf("want a median of at most %v", float64(limit)/1000)
+		}
+	}
+}
+
 func TestThePrivateDefaultKeepsTheRateOfTheHospitalsThatRemain(t *testing.T) {
 	const allSums = 99
 	for _, k := range []task{binaryTasks[9], binaryTasks[11], binaryTasks[14]} { // the last two have several rows for a patient
@@ -313,7 +371,7 @@ func TestThePrivateDefaultKeepsTheRateOfTheHospitalsThatRemain(t *testing.T) {
 			var ratios []float64
 			limit := 0.1
 			for seed := range long.Size(20, 5, 20) {
-				network, known := r.sumPrivately(t, r.tables, seed, gone, allSums)
+				network, known := r.sumPrivately(t, r.tables, seed, missing(gone, 5, allSums))
 				risks, events := predict(network.Answer(known)[0].Model, remaining)
 				ratios = append(ratios, floats.Sum(risks)/floats.Sum(events))
 				if floats.Sum(events) < 100 { // the noise then hides their rate, and following it would make single runs worse
@@ -336,7 +394,7 @@ func TestThePrivateDefaultKeepsTheMeanOfALongTail(t *testing.T) {
 		var predicted, observed float64
 		for fold := range folds {
 			train, test := r.split(fold, 0)
-			own, outcomes := predict(r.trainPrivately(t, train, fold, 0), test)
+			own, outcomes := predict(r.trainPrivately(t, train, fold, nil), test)
 			predicted += floats.Sum(own)
 			observed += floats.Sum(outcomes)
 		}
@@ -353,7 +411,7 @@ func TestThePrivateDefaultLearnsTheReadmesNetwork(t *testing.T) {
 	var aucs []float64
 	for seed := range 4 * folds {
 		train, test := r.split(seed%folds, 0)
-		aucs = append(aucs, auc(r.trainPrivately(t, train, seed, 0), test))
+		aucs = append(aucs, auc(r.trainPrivately(t, train, seed, nil), test))
 	}
 
 	t.Logf("the AUC has a mean of %.3f, from %.3f to %.3f", stat.Mean(aucs, nil), slices.Min(aucs), slices.Max(aucs))

@@ -61,7 +61,9 @@ func readPatientsFor(ctx context.Context, model *fitted.Model, data []byte, m ta
 	isTolerant := model.Network != nil && model.Network.Tolerant
 	if isTolerant {
 		population, _ := formula.Parse(model.Population) // without one, it has no names
-		m.Options.Tolerance = &table.Tolerance{Selecting: population.Names(), Codes: model.Network.CodesBeyondCutoff(), Predicts: true}
+		m.Options.Tolerance = &table.Tolerance{
+			Selecting: population.Names(), Codes: model.Network.MissingCodes(), Predicts: true, OpenLevels: model.Network.OpenLevels,
+		}
 	}
 	p, err := readNewPatients(ctx, data, m, model.Dictionary, neededVariables(model), clip)
 	if err != nil {
@@ -118,9 +120,12 @@ func (p *newPatients) withhold(columns []table.NewColumn, outside []bool) {
 }
 
 func (p *newPatients) lacksAllInputs(row int) bool {
-	isKnown := func(name string) bool { return !math.IsNaN(p.Columns[name][row]) }
+	isKnown := func(name string) bool { return !isLacking(p.Columns[name][row]) }
 	return p.isFitted && len(p.direct) > 0 && !slices.ContainsFunc(p.direct, isKnown)
 }
+
+// isLacking reports whether a model has no use for a value.
+func isLacking(x float64) bool { return math.IsNaN(x) && !table.IsUnlisted(x) }
 
 // inputsWhere returns a function that names a row's inputs which pass a test. testOf returns nil for an input that passes in no row.
 func (p *newPatients) inputsWhere(testOf func(input string) func(row int) bool) func(row int) []string {
@@ -147,10 +152,10 @@ func (p *newPatients) inputsWhere(testOf func(input string) func(row int) bool) 
 // filledRows is the test for [newPatients.inputsWhere] of whether the model has filled in an input.
 func (p *newPatients) filledRows(input string) func(row int) bool {
 	values := p.Columns[input]
-	if !slices.Contains(p.direct, input) || !slices.ContainsFunc(values, math.IsNaN) {
+	if !slices.Contains(p.direct, input) || !slices.ContainsFunc(values, isLacking) {
 		return nil
 	}
-	return func(row int) bool { return math.IsNaN(values[row]) }
+	return func(row int) bool { return isLacking(values[row]) }
 }
 
 // isClipped reports whether one of a row's inputs was out of range, and has a value now. It needs --clip.

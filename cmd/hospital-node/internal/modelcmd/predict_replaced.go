@@ -83,18 +83,7 @@ func (p *newPatients) describeReplaced(predictions []float64) string {
 	text := fmt.Sprintf("The column replaced marks %s of %s with a value that the model has not learned: %s. The true outcome may be "+
 		"more extreme than predicted.", words.Thousands(countScored(p.anyReplaced)), words.Count(p.Rows, "row"), words.And(counts))
 
-	var suspects, rare []string
-	for _, s := range outofrange.Suspects(p.Table, nil) {
-		if s.MayBeRare {
-			rare = append(rare, s.Variable)
-		} else {
-			suspects = append(suspects, s.Variable)
-		}
-	}
-	if rare != nil {
-		text += fmt.Sprintf(" %s Check whether the file has other words for those of %s.", outofrange.RareLevels, words.And(rare))
-	}
-	if suspects != nil {
+	if suspects := outofrange.Suspects(p.Table, nil); suspects != nil {
 		text += fmt.Sprintf(" Check whether the file has another unit, language or column for %s.", words.And(suspects))
 	}
 	return text

@@ -18,16 +18,20 @@ const clearRho = 1e4
 func (p Problem) FitInTheClear(ctx context.Context, tables ...*table.Table) (Fit, bool) {
 	f := Fit{Problem: p, Number: 1, isClear: true}
 	for !f.Done() && ctx.Err() == nil {
+		if f.Nominates() {
+			var lists [][]Nomination
+			for _, t := range tables {
+				lists = append(lists, p.nominateInTheClear(t))
+			}
+			f = f.WithLevels(lists)
+		}
+
 		sum := f.Next()
 		total := make([]float64, sum.Length)
 		for _, t := range tables {
-			sum.EachPatient(t, func(vector []float64) {
-				if length := norm(vector); length <= math.MaxFloat64 {
-					floats.AddScaled(total, 1/max(1, length), vector)
-				}
-			})
+			sum.EachPatient(t, func(vector []float64) { floats.Add(total, vector) })
 		}
-		f = sum.Learn(total, 1/math.Sqrt(2*clearRho*p.Share(f.Number)), 1)
+		f = sum.Learn(total, 1/math.Sqrt(2*clearRho*p.Share(f.Number)), Attendance{1, 1})
 	}
 	return f, f.Done()
 }

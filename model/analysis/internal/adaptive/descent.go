@@ -43,7 +43,7 @@ func (f Fit) family() family {
 		return family{curvature: 1, clip: 0.8, largest: 2, firstBound: 0.8, firstVariance: 0.5}
 	}
 
-	shares := num.Multiple(1/f.Patients(), f.classes)
+	shares := num.Multiple(1/num.Sum(f.classes), f.classes)
 	commonest := slices.Max(shares)
 	if f.Classes == 2 {
 		variance := shares[0] * shares[1]
@@ -70,7 +70,7 @@ func (f Fit) constantScores() (scores []float64) {
 	}
 
 	for _, patients := range f.classes {
-		scores = append(scores, num.Log(patients/f.Patients()))
+		scores = append(scores, num.Log(patients/num.Sum(f.classes)))
 	}
 	return scores
 }
@@ -179,11 +179,14 @@ func (f Fit) hessian() float64 { return f.information() + f.decay()/f.ridge }
 
 // descend takes a step of Nesterov's method, from 1.
 //
-// The gradient is divided by the information of all patients, whoever has sent it. A step without some hospitals is thus shorter by their
-// share of the patients, which nobody needs to know. So the few who remain neither amplify the noise, nor pull the model far their way.
+// A step without some hospitals is shorter by their share of the patients. So the few who remain neither amplify the noise, nor pull the
+// model far their way.
 func (f *Fit) descend(step int, whitening *cholesky.Factors, ahead []float64, gradient revealed) {
-	f.noiseRatio = square(gradient.noise) / Steps * (1 + f.ridge) / f.information()
-	decay, hessian := f.decay(), f.hessian()
+	present := *f
+	present.patients = gradient.patients
+	present.noiseRatio = square(gradient.noise) / Steps * (1 + f.ridge) / present.information()
+	f.noiseRatio = present.noiseRatio
+	decay, hessian := present.decay(), present.hessian()/f.present(gradient)
 
 	// The penalty is on the slopes of the design, before its whitening.
 	var penalty []float64

@@ -17,8 +17,12 @@ const (
 	// maxFurtherRows is the most rows of a patient that count after the first, if all patients have several. Each one adds noise, so
 	// fewer count if fewer patients have several.
 	maxFurtherRows = 8
+	// rowsWeight is the most that a patient's rows add to their count, beside a bound of 1 for their residuals.
+	rowsWeight = 0.3
 	// shiftSignal is how many standard deviations of its noise a sum of residuals must exceed.
 	shiftSignal = 2
+	// minorShift is a change in the classes' shares that alters their loss and accuracy by less than the check's noise.
+	minorShift = 0.03
 	// minShrinkage is the least part of a class's share that the shift leaves.
 	minShrinkage = 0.25
 )
@@ -59,7 +63,7 @@ func (f Fit) meanResidual() Sum {
 		if outputs == 1 {
 			means[0] = 1
 		}
-		copy(v[outputs:], num.Multiple(countWeight*min(rows, maxRows)/maxRows, means))
+		copy(v[outputs:], num.Multiple(rowsWeight*min(rows, maxRows)/maxRows, means))
 	}
 
 	learn := func(next *Fit, r revealed) {
@@ -68,11 +72,11 @@ func (f Fit) meanResidual() Sum {
 			return
 		}
 		for i, count := range counts {
-			counts[i] = maxRows * max(count/countWeight, 10*r.noise/float64(outputs))
+			counts[i] = maxRows * max(count/rowsWeight, 10*r.noise/float64(outputs))
 		}
 		next.shiftMeans(num.Multiple(reach, totals), counts)
 	}
-	return Sum{Length: 2 * outputs, bound: math.Sqrt(1 + countWeight*countWeight), begin: begin, vector: vector, learn: learn}
+	return Sum{Length: 2 * outputs, bound: math.Sqrt(1 + rowsWeight*rowsWeight), begin: begin, vector: vector, learn: learn}
 }
 
 // shiftMeans moves the intercepts so that each output's predictions rise by a total over so many rows, and corrects the check's figures.
@@ -99,7 +103,9 @@ func (f *Fit) shiftMeans(totals, rows []float64) {
 		for class, total := range totals {
 			f.weights[class*f.columns()] += float64(attenuation * num.Log(max(minShrinkage, 1+total/rows[class])))
 		}
-		f.Quality = Quality{Slope: f.Quality.Slope} // the check has measured another model, and no sum remains
+		if f.shift > minorShift { // the check has measured another model, and no sum remains
+			f.Quality = Quality{Slope: f.Quality.Slope}
+		}
 	}
 }
 

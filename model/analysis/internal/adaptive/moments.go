@@ -39,16 +39,16 @@ func (f *Fit) takeMoments(r revealed) {
 	k := f.columns()
 	noisy := newMatrix(k)
 	for i := range k {
-		noisy[i][i] = r.values[cholesky.Triangle(k, i, i)] / f.Patients()
+		noisy[i][i] = r.values[cholesky.Triangle(k, i, i)] / r.patients
 		for j := i + 1; j < k; j++ {
-			noisy[i][j] = r.values[cholesky.Triangle(k, i, j)] / math.Sqrt2 / f.Patients()
+			noisy[i][j] = r.values[cholesky.Triangle(k, i, j)] / math.Sqrt2 / r.patients
 			noisy[j][i] = noisy[i][j]
 		}
 	}
 
 	// Noise makes some eigenvalues negative, and these become 0.
 	values, vectors := eigen(noisy)
-	f.ridge = math.Sqrt(float64(k))*r.noise/f.Patients() + minRidge
+	f.ridge = math.Sqrt(float64(k))*r.noise/r.patients + minRidge
 	f.moments = make([]float64, cholesky.TriangleLength(k))
 	whitened := 0.0 // the expected squared norm of a whitened row
 	for e, value := range values {

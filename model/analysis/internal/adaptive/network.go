@@ -16,7 +16,10 @@ import (
 // Each shape becomes two rectified units. Each output's straight part s passes through two more, as max(0, s) − max(0, −s). Without
 // shapes there is no hidden layer.
 func (f Fit) Network() *fitted.Network {
-	n := &fitted.Network{Columns: f.standardisedColumns(), Hidden: []int{}, Missing: table.ImputeMean, Tolerant: true, Cutoff: f.cutoff()}
+	n := &fitted.Network{Columns: f.standardisedColumns(), Hidden: []int{}, Missing: table.ImputeMean, Tolerant: true, Cutoff: f.cutoff}
+	if f.isCurrent() {
+		n.OpenLevels, n.Codes = true, f.codes()
+	}
 	outputs := slices.Collect(slices.Chunk(f.latestWeights(), f.columns()))
 	if f.shapes == nil || outputs == nil {
 		for _, weights := range outputs {
@@ -87,14 +90,32 @@ func (f Fit) standardisedColumns() (columns []fitted.Standardised) {
 	}
 	for _, l := range f.levels {
 		v := f.Inputs[l.column]
-		if f.isGap(l) {
-			gap := fitted.Factor{Variable: v.Name, Function: table.ImputeIndicator}
-			add(gap.String(), gap, l.share, indicatorSpread)
-		} else {
+		factor := fitted.Factor{Variable: v.Name}
+		switch heap, isHeap := f.heapOf(l); {
+		case f.isGap(l):
+			factor.Function = table.ImputeIndicator
+		case isHeap:
+			factor = fitted.Heap(v.Name, heap)
+		case l.code > len(v.Levels):
+			factor.Function = table.UnlistedIndicator
+		default:
 			add(v.Name+v.Levels[l.code], fitted.Factor{Variable: v.Name, Level: v.Levels[l.code]}, l.share, indicatorSpread)
+			continue
 		}
+		add(factor.String(), factor, l.share, indicatorSpread)
 	}
 	return columns
+}
+
+// codes returns, by input, the numbers that count as gaps.
+func (f Fit) codes() map[string][]float64 {
+	codes := map[string][]float64{}
+	for _, n := range f.inputNumbers() {
+		if len(n.codes) > 0 {
+			codes[f.Inputs[n.column].Name] = slices.Sorted(slices.Values(n.codes))
+		}
+	}
+	return codes
 }
 
 // Design returns the inputs of [Fit.Network] for a table, after a column of ones.

@@ -7,6 +7,7 @@ type stage int
 
 const (
 	countStage stage = iota
+	nominationStage
 	surveyStage
 	scalesStage
 	relevanceStage
@@ -29,8 +30,8 @@ const (
 
 // percents has the percentage of ρ for all sums of a stage together. The gradients get what a problem's other stages leave.
 var percents = [endStage]int{
-	countStage: 1, surveyStage: 10, scalesStage: 7, relevanceStage: 12, partnersStage: 3, shapesStage: 12, centresStage: 1, momentsStage: 4,
-	checkStage: 7, meanStage: 3,
+	countStage: 1, nominationStage: 3, surveyStage: 10, scalesStage: 7, relevanceStage: 12, partnersStage: 3, shapesStage: 12, centresStage: 1,
+	momentsStage: 4, checkStage: 7, meanStage: 3,
 }
 
 // sumsOf returns the number of a stage's sums.
@@ -42,7 +43,9 @@ func (p Problem) sumsOf(s stage) int {
 		return Steps
 	case p.IsPlain() && (s >= relevanceStage && s <= centresStage || s == meanStage):
 		return 0
-	case (s == shapesStage || s == centresStage) && p.Curves == 0, s == meanStage && !p.isLinear() && !p.weighsRows():
+	case (s == shapesStage || s == centresStage) && p.Curves == 0, s == meanStage && !p.isLinear() && !p.isCurrent():
+		return 0
+	case s == nominationStage && (!p.isCurrent() || p.categories() == 0):
 		return 0
 	}
 	return 1

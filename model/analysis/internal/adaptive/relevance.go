@@ -26,8 +26,8 @@ func (f Fit) firstResiduals() func(row []float64) []float64 {
 }
 
 // squaredError returns the variance of a noisy sum of those residuals times an unrelated feature of some variance.
-func (f Fit) squaredError(variance, noise float64) float64 {
-	return square(noise) + float64(f.Patients()*f.family().firstVariance*variance)
+func (f Fit) squaredError(variance float64, r revealed) float64 {
+	return square(r.noise) + float64(r.patients*f.family().firstVariance*variance)
 }
 
 // measureRelevance sums each feature times the constant model's residuals.
@@ -39,7 +39,7 @@ func (f Fit) measureRelevance() Sum {
 	learn := func(next *Fit, r revealed) {
 		next.relevance = nil
 		for j, products := range slices.Collect(slices.Chunk(r.values, f.outputs())) {
-			next.relevance = append(next.relevance, cholesky.Dot(products, products)/float64(f.outputs())/f.squaredError(variances[j], r.noise))
+			next.relevance = append(next.relevance, cholesky.Dot(products, products)/float64(f.outputs())/f.squaredError(variances[j], r))
 		}
 
 		// An unrelated feature has a relevance of 1 on average.
@@ -80,7 +80,7 @@ func (f Fit) findPartners() Sum {
 		next.widths = slices.Clone(f.widths)
 		for at, product := range r.values {
 			j, leader := at/len(leading), leading[at%len(leading)]
-			correlation := (math.Abs(product) - float64(2*r.noise)) / (clippedMoment * f.Patients() * math.Sqrt(variances[j]))
+			correlation := (math.Abs(product) - float64(2*r.noise)) / (clippedMoment * r.patients * math.Sqrt(variances[j]))
 			if f.relevance[leader] > minLeaderRelevance && correlation > minCorrelation {
 				next.widths[j] = max(next.widths[j], min(correlation, 1))
 			}

@@ -13,7 +13,7 @@ const windowSpreads = 2
 func (f Fit) refineScales() Sum {
 	vector := func(row, v []float64) {
 		for i, n := range f.numbers {
-			if !math.IsNaN(row[n.column]) {
+			if n.isMeasured(row) {
 				u := n.standardise(row, windowSpreads) / windowSpreads
 				v[2*i] = u
 				v[2*i+1] = 2*math.Abs(u) - 1
@@ -25,7 +25,7 @@ func (f Fit) refineScales() Sum {
 		next.numbers = slices.Clone(f.numbers)
 		next.windows = slices.Clone(f.windows)
 		for i, n := range f.numbers {
-			patients := n.share * f.Patients()
+			patients := n.share * r.patients
 			w := n.window(r.values[2*i]/patients, r.values[2*i+1]/patients)
 			refined := n.refined(w, r.noise/patients)
 
@@ -35,6 +35,9 @@ func (f Fit) refineScales() Sum {
 				refined.spread = max(refined.spread, refined.minSpread(append(f.windowsOf(i), w), r.noise/patients))
 			}
 			next.numbers[i] = refined
+		}
+		if next.IsScaled() {
+			next.dropOrdinaryHeaps()
 		}
 	}
 	return Sum{Length: 2 * len(f.numbers), bound: math.Sqrt(float64(len(f.numbers))), vector: vector, learn: learn}

@@ -115,9 +115,9 @@ func (f Fit) candidates() (all []candidate) {
 	return all
 }
 
-// maxCandidates returns the most candidates that a fit can have.
-func (p Problem) maxCandidates() int {
-	paired := min(maxPaired, p.MaxFeatures())
+// maxCandidates returns the most candidates that a fit with so many features can have.
+func (p Problem) maxCandidates(features int) int {
+	paired := min(maxPaired, features)
 	return 2*len(p.Inputs) + paired*(paired-1)/2
 }
 
@@ -152,7 +152,7 @@ func (f Fit) chooseShapes(candidates []candidate, r revealed) (chosen []shape) {
 	var sizes, excesses []float64
 	for i, c := range candidates {
 		// By chance alone, the norm grows with the root of the number of outputs.
-		size := norm(r.values[i*outputs:][:outputs])/math.Sqrt(f.squaredError(c.part, r.noise)) - math.Sqrt(float64(outputs)) + 1
+		size := norm(r.values[i*outputs:][:outputs])/math.Sqrt(f.squaredError(c.part, r)) - math.Sqrt(float64(outputs)) + 1
 		sizes = append(sizes, size)
 		excesses = append(excesses, size-c.threshold)
 	}
@@ -185,7 +185,7 @@ func (f Fit) centreShapes() Sum {
 	learn := func(next *Fit, r revealed) {
 		next.shapes = slices.Clone(f.shapes)
 		for i, total := range r.values {
-			next.shapes[i].centre = total / f.Patients()
+			next.shapes[i].centre = total / r.patients
 		}
 	}
 	return Sum{Length: len(f.shapes), bound: 0.8 * math.Sqrt(float64(len(f.shapes))), vector: vector, learn: learn}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"consilium/model/analysis/internal/engine"
+	"consilium/model/analysis/internal/num"
 	"consilium/model/cholesky"
 )
 
@@ -15,6 +16,7 @@ const (
 	keyProgress  = "adaptive progress" // the number of the next sum, and the refusal
 	keyScalars   = "adaptive scalars"
 	keyClasses   = "adaptive classes"
+	keyAdded     = "adaptive added" // the bytes of the nominations' records
 	keyNumbers   = "adaptive numbers"
 	keyLevels    = "adaptive levels"
 	keyWindows   = "adaptive windows"
@@ -35,10 +37,11 @@ func (f *Fit) scalars() []*float64 {
 		&f.hospitals, &f.MinPatients, &f.ridge, &f.usualNorm, &f.noiseRatio,
 		&q.Slope, &q.Loss, &q.Accuracy, &q.AUC, &q.Expected, &q.Observed,
 	}
-	if !f.weighsRows() {
+	if !f.isCurrent() {
 		return append(scalars, &q.RSquared)
 	}
-	return append(scalars, &q.Hits, &q.ConstantHits, &f.hitsByShift, &f.furtherRows, &f.attending, &f.steadySums, &f.shift)
+	return append(scalars, &q.Hits, &q.ConstantHits, &f.hitsByShift, &f.furtherRows, &f.attending, &f.steadySums, &f.shift,
+		&f.patients, &f.isWhole, &f.cutoff)
 }
 
 func (f *Fit) vectors() map[string]*[]float64 {
@@ -56,6 +59,11 @@ func (f Fit) StoreIn(state engine.State) engine.State {
 	}
 	for key, v := range f.vectors() {
 		stored[key] = *v
+	}
+	for _, n := range f.added {
+		for _, b := range n.AppendTo(nil) {
+			stored[keyAdded] = append(stored[keyAdded], float64(b))
+		}
 	}
 	for _, n := range f.numbers {
 		stored[keyNumbers] = append(stored[keyNumbers], float64(n.column), n.share, n.centre, n.spread)
@@ -105,8 +113,13 @@ func (p Problem) Load(state engine.State) (Fit, error) {
 			return Fit{}, ErrState
 		}
 	}
-	if !isKnown || !f.loadNumbers(state[keyNumbers]) || !f.loadLevels(state[keyLevels]) || !f.loadShapes(state[keyShapes]) {
+	if !isKnown || !f.loadAdded(state[keyAdded]) || !f.loadNumbers(state[keyNumbers]) || !f.loadLevels(state[keyLevels]) ||
+		!f.loadShapes(state[keyShapes]) {
 		return Fit{}, ErrState
+	}
+	if !p.isCurrent() {
+		f.patients = num.Sum(f.classes)
+		f.cutoff = p.cutoffFor(f.patients)
 	}
 	if p.IsPlain() {
 		f.widths = slices.Repeat([]float64{1}, f.Features())
@@ -115,7 +128,21 @@ func (p Problem) Load(state engine.State) (Fit, error) {
 	if !f.isComplete() {
 		return Fit{}, ErrState
 	}
+	f.findSpecialValues()
 	return f, nil
+}
+
+// loadAdded reports false unless each text is one that the nominations can have added.
+func (f *Fit) loadAdded(values []float64) bool {
+	var records []byte
+	for _, x := range values {
+		b, isByte := index(x, math.MaxUint8+1)
+		if !isByte {
+			return false
+		}
+		records = append(records, byte(b))
+	}
+	return f.addLevels(ParseNominations(records))
 }
 
 // loadNumbers reports false unless each number is a numeric column of the problem, and none is repeated.
@@ -133,7 +160,7 @@ func (f *Fit) loadNumbers(values []float64) bool {
 	return true
 }
 
-// loadLevels reports false unless each level is a level or the gap of an input, and none is repeated.
+// loadLevels reports false unless each level has one of an input's codes, and none is repeated.
 func (f *Fit) loadLevels(values []float64) bool {
 	const fields = 3
 	previous := level{column: -1}
@@ -142,7 +169,7 @@ func (f *Fit) loadLevels(values []float64) bool {
 		if len(v) != fields || !ok || v[2] <= 0 || v[2] >= 1 {
 			return false
 		}
-		code, ok := index(v[1], f.levelsOf(column)+1)
+		code, ok := index(v[1], f.codesOf(column))
 		if !ok || column < previous.column || column == previous.column && code <= previous.code {
 			return false
 		}
@@ -155,7 +182,7 @@ func (f *Fit) loadLevels(values []float64) bool {
 // loadShapes reports false unless each shape is a form of the features, and they are no more than the search chooses.
 func (f *Fit) loadShapes(values []float64) bool {
 	const fields = 5
-	if len(values)%fields != 0 || len(values)/fields > min(f.Curves+f.maxPairs(), f.maxCandidates()) {
+	if len(values)%fields != 0 || len(values)/fields > min(f.Curves+f.maxPairs(), f.maxCandidates(f.Features())) {
 		return false
 	}
 	for v := range slices.Chunk(values, fields) {
@@ -179,13 +206,15 @@ func (f Fit) isComplete() bool {
 	size := f.outputs() * f.columns()
 
 	switch {
-	case f.Number <= 1, len(f.classes) != f.Classes, slices.Min(f.classes) <= 0, f.hospitals < 1:
+	case f.Number <= 1, len(f.classes) != f.Classes, slices.Min(f.classes) <= 0, f.hospitals < 1, f.patients <= 0:
 		return false
-	case slices.Max(f.classes) > maxPatients, f.MinPatients < 0, f.MinPatients > maxPatients, f.furtherRows < 0, f.furtherRows > maxFurtherRows:
+	case max(f.patients, slices.Max(f.classes)) > maxPatients, f.MinPatients < 0, f.MinPatients > maxPatients, f.furtherRows < 0, f.furtherRows > maxFurtherRows:
 		return false
 	case f.Refusal != NotRefused:
 		return true
-	case f.isAfter(surveyStage) && (hasOutcome != f.isLinear() || f.Features() == 0):
+	case f.stage() == nominationStage && f.added != nil, f.isCurrent() && f.Features() > maxFeatures:
+		return false
+	case f.isAfter(surveyStage) && (hasOutcome != f.isLinear() || f.Features() == 0 || f.cutoff <= 0):
 		return false
 	case f.stage() == scalesStage && !f.IsPlain():
 		return f.numbers != nil && len(f.windows) == (f.Number-f.first(scalesStage))*len(f.numbers)*windowFields

@@ -155,17 +155,17 @@ func (p *Private) sumScale(number, length int) (privacy.Scale, error) {
 	return part.SetupScale(length, 1)
 }
 
-// setAdaptiveScales makes sure that every sum has a scale at its largest length. p.setup gets the largest length and sensitivity of the
-// sums, and serves only Longest and Limit.
+// setAdaptiveScales makes sure that every sum has a scale at its largest length. p.setup gets the usual length and the largest
+// sensitivity of the sums, and serves only Longest and Limit.
 func (p *Private) setAdaptiveScales() error {
 	for number := 1; number <= p.Sums(); number++ {
 		scale, err := p.sumScale(number, p.Adaptive.MaxLength(number))
 		if err != nil && p.Retired == nil { // a stored study has had other shares, and must stay readable
 			return fmt.Errorf("epsilon = %v is too small for so many inputs and levels: raise it, or take fewer", p.Mechanism.Epsilon)
 		}
-		p.setup.Length = max(p.setup.Length, scale.Length)
 		p.setup.Sensitivity = max(p.setup.Sensitivity, scale.Sensitivity)
 	}
+	p.setup.Length = p.Adaptive.UsualLength()
 	return nil
 }
 
@@ -180,6 +180,9 @@ func (p *Private) adaptiveBlocks(state engine.State) []block {
 	f, err := p.loadFit(state)
 	if err != nil || f.Done() || p.Retired != nil {
 		return nil
+	}
+	if f.Nominates() {
+		return []block{p.nominationsBlock(f)}
 	}
 	return []block{p.fitBlock(f)}
 }
@@ -198,7 +201,7 @@ func (p *Private) fitBlock(f adaptive.Fit) block {
 		for i, word := range words {
 			values[i] = scale.Decode(word)
 		}
-		next := sum.Learn(values, scale.Noise(hospitals), hospitals)
+		next := sum.Learn(values, scale.Noise(hospitals), adaptive.Attendance{Present: hospitals, Members: p.Hospitals})
 
 		patients := math.Round(next.Patients())
 		state = next.StoreIn(state).With(engine.KeyRows, patients).With(engine.KeyStrata, float64(next.Hospitals()))
@@ -211,5 +214,5 @@ func (p *Private) fitBlock(f adaptive.Fit) block {
 		return state
 	}
 
-	return block{scale, add, apply}
+	return block{scale: scale, add: add, apply: apply}
 }

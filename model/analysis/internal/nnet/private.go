@@ -20,6 +20,8 @@ type Private struct {
 	Hospitals int // in the federation
 	Spare     int // how many of them the smallest set lacks, for which Mechanism is calibrated
 
+	Nominator Nominator
+
 	setup, gradient privacy.Scale
 	metrics, risks  privacy.Metrics
 }
@@ -102,6 +104,8 @@ type block struct {
 	scale privacy.Scale
 	// add adds the vectors of a hospital's patients to sum.
 	add func(sum []float64, train, test *table.Table, seed [32]byte)
+	// words, unless nil, takes the place of add. It returns words that have their own noise, and must get no other.
+	words func(rows *table.Table) []int64
 	// apply returns the state after the noisy sum of so many hospitals.
 	apply func(state engine.State, sum []int64, hospitals int) engine.State
 }
@@ -202,12 +206,13 @@ func (p *Private) Length(state engine.State) (length int) {
 	return length + min(1, length)
 }
 
-// Longest returns the largest length of any sum.
+// Longest returns the largest length of any sum. With adaptive = TRUE, further levels and heaps can exceed it.
 func (p *Private) Longest() int { return 1 + max(p.setup.Length, p.metrics.Length+p.gradient.Length) }
 
 // Limit returns the largest magnitude of a hospital's word, with its noise, at any surplus.
 func (p *Private) Limit() int64 {
-	return max(p.setup.Limit(), p.gradient.Limit(), p.metrics.Limit(), p.risks.Limit(), p.presenceWord(p.Hospitals)+privacy.Most)
+	return max(p.setup.Limit(), p.gradient.Limit(), p.metrics.Limit(), p.risks.Limit(), p.presenceWord(p.Hospitals)+privacy.Most,
+		p.nominationsLimit())
 }
 
 // Add returns a hospital's words without their noise, for a round with a surplus. The seed draws the batch.
@@ -216,6 +221,10 @@ func (p *Private) Add(state engine.State, usable *table.Table, seed [32]byte, su
 	words := []int64{p.presenceWord(surplus)}
 	most := p.Limit() - privacy.Most
 	for _, b := range p.withSurplus(surplus).blocks(state) {
+		if b.words != nil {
+			return append(words, b.words(train)...)
+		}
+
 		sum := make([]float64, b.scale.Length)
 		b.add(sum, train, test, seed)
 		for _, word := range b.scale.Encode(sum) { // a finer scale has a higher limit; saturating brings two sums no further apart
@@ -298,7 +307,7 @@ func (p *Private) gradientBlock(state engine.State) block {
 		return withNextRound(next, state.Scalar(keyRound), patients, float64(hospitals))
 	}
 
-	return block{p.gradient, add, apply}
+	return block{scale: p.gradient, add: add, apply: apply}
 }
 
 // metricsBlock averages the test patients' clipped metrics at the current weights. The number of hospitals tells test sets apart,
@@ -323,7 +332,7 @@ func (p *Private) metricsBlock(state engine.State) block {
 		return p.recordEvaluation(state, sums, make([]int, hospitals)) // only the size of the set is known
 	}
 
-	return block{p.metrics.Scale, add, apply}
+	return block{scale: p.metrics.Scale, add: add, apply: apply}
 }
 
 // risksBlock averages the chosen network's risks and the events over the test patients, to show the bias that clipping causes.
@@ -347,7 +356,7 @@ func (p *Private) risksBlock(state engine.State) block {
 		return testRisks{expected: means[0], observed: means[1], noise: p.risks.Noise(hospitals) / float64(patients)}.storeIn(state)
 	}
 
-	return block{p.risks.Scale, add, apply}
+	return block{scale: p.risks.Scale, add: add, apply: apply}
 }
 
 // SumName returns the [Network.ModelName] of the next sum, or "" before there are weights. A private training adds the phase.

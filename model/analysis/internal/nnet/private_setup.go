@@ -70,7 +70,7 @@ func (p *Private) setupBlock() block {
 			p.setup.Add(sum, mean)
 		}
 	}
-	return block{p.setup, add, p.takeSetup}
+	return block{scale: p.setup, add: add, apply: p.takeSetup}
 }
 
 // Where noise hides a column, its scale shrinks towards these priors for u. They are those of tasks with differential privacy.
