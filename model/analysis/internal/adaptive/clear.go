@@ -31,7 +31,7 @@ func (p Problem) FitInTheClear(ctx context.Context, tables ...*table.Table) (Fit
 		for _, t := range tables {
 			sum.EachPatient(t, func(vector []float64) { floats.Add(total, vector) })
 		}
-		f = sum.Learn(total, 1/math.Sqrt(2*clearRho*p.Share(f.Number)), Attendance{1, 1})
+		f = sum.Learn(total, 1/math.Sqrt(2*clearRho*p.Share(f.Number)), Attendance{Hospitals: 1, IsWhole: true})
 	}
 	return f, f.Done()
 }

@@ -201,13 +201,13 @@ func (p *Private) fitBlock(f adaptive.Fit) block {
 		for i, word := range words {
 			values[i] = scale.Decode(word)
 		}
-		next := sum.Learn(values, scale.Noise(hospitals), adaptive.Attendance{Present: hospitals, Members: p.Hospitals})
+		next := sum.Learn(values, scale.Noise(hospitals), adaptive.Attendance{Hospitals: hospitals - p.Helping, IsWhole: hospitals == p.Hospitals})
 
 		patients := math.Round(next.Patients())
 		state = next.StoreIn(state).With(engine.KeyRows, patients).With(engine.KeyStrata, float64(next.Hospitals()))
 		switch {
 		case f.Step() > 0:
-			return withNextRound(state, float64(f.Step()), patients, float64(hospitals))
+			return withNextRound(state, float64(f.Step()), patients, float64(hospitals-p.Helping))
 		case next.Step() == 1:
 			return state.With(keyRound, 1)
 		}
