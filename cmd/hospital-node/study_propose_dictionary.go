@@ -29,10 +29,9 @@ type proposedDictionary struct {
 	replaced string   // the origin of that default
 
 	// A person has to read the parts that come from the hospital's table before they are sent.
-	isDrafted  bool
-	leftOut    []table.LeftOut // the columns that the draft lacks
-	rareLevels string          // see [table.Draft]
-	added      []string        // the variables that were drafted into an existing dictionary
+	isDrafted bool
+	leftOut   []table.LeftOut // the columns that the draft lacks
+	added     []string        // the variables that were drafted into an existing dictionary
 }
 
 // givenDictionary reads the file of --dictionary.
@@ -83,11 +82,10 @@ func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSp
 		draft.Dictionary = onlyInputsRemark + draft.Dictionary
 	}
 	return proposedDictionary{
-		text:       []byte(draft.Dictionary),
-		origin:     "drafted from this hospital's table",
-		isDrafted:  true,
-		leftOut:    draft.LeftOut,
-		rareLevels: draft.RareLevels,
+		text:      []byte(draft.Dictionary),
+		origin:    "drafted from this hospital's table",
+		isDrafted: true,
+		leftOut:   draft.LeftOut,
 	}, nil
 }
 

@@ -120,8 +120,15 @@ func (m *Model) chooseInputs() error {
 	r := m.spec.Request
 	r.Rows = CompleteRows
 	r.Without = m.without
-	q, err := m.Ask(r.text(r.firstOptions(1)))
-	if err != nil {
+	call := r.text(r.firstOptions(1))
+	if r.IsPrivate { // only its own method takes a single level, or many columns
+		r.Options = nil
+		call = r.adaptiveCall().Text
+	}
+	q, err := m.Ask(call)
+	if err != nil && r.IsPrivate {
+		return err
+	} else if err != nil {
 		return cmp.Or(m.checkWidth(), err)
 	}
 
@@ -147,7 +154,7 @@ func (m *Model) chooseInputs() error {
 	return nil
 }
 
-// maxModelColumns is the limit that questions set on a model matrix.
+// maxModelColumns is the limit that questions with exact sums set on a model matrix.
 const maxModelColumns = 200
 
 // checkWidth returns an error if the dot stands for too many columns. It names the inputs with many levels.

@@ -60,13 +60,14 @@ func (m *Model) HasUnlistedStage(input string) bool {
 	return m.Call.IsTolerant() && screening.Order(m.Dictionary.Find(input)) != nil && m.hasUnlisted(input)
 }
 
-// DescribePaddedCodes returns a remark on an input that leading zeros have made a category, if that leaves values unlisted, or "".
+// DescribePaddedCodes returns a remark on an input that leading zeros have made a category, if that leaves values unlisted, or "". The
+// private method gives unlisted values a weight of their own.
 func (m *Model) DescribePaddedCodes(input string) string {
 	levels := m.Dictionary.Find(input).Levels
 	padded := slices.IndexFunc(levels, func(level string) bool {
 		return len(level) > 1 && level[0] == '0' && strings.Trim(level, "0123456789") == ""
 	})
-	if m.IsGiven || padded < 0 || !m.hasUnlisted(input) {
+	if m.IsGiven || m.Call.Method == Adaptive || padded < 0 || !m.hasUnlisted(input) {
 		return ""
 	}
 

@@ -135,6 +135,12 @@ func TestAnotherUnitIsAskedAbout(t *testing.T) {
 		"mostly outside":    {"range = [0, 30]", tolerantRead, around(45, 0.1), "200 of 200 values lie outside"},
 		"private, in range": {"range = [0, 30]", privateRead, around(45, 0.1), "200 of 200 values lie outside"},
 		"two units":         {"range = [0, 10]", tolerantRead, mixed, "values lie outside"},
+		"pounds":            {unbounded + "89", privateRead, around(176, 0.28), "about 1.9 times"},
+		"kilograms":         {unbounded + "140", privateRead, around(70, 0.28), "times the dictionary's magnitude of 140"},
+		"a rough magnitude": {unbounded + "100", privateRead, around(175, 0.03), ""},
+		"another rough one": {unbounded + "300", privateRead, around(150, 0.03), ""},
+		"heavier patients":  {unbounded + "71", privateRead, around(115, 0.2), ""},
+		"a wide score":      {unbounded + "18", privateRead, around(44, 0.5), ""},
 		"sicker patients":   {unbounded + "1", privateRead, around(3, 0.4), ""},
 		"a skewed marker":   {unbounded + "10", privateRead, around(70, 1.5), ""},
 		"a wide range":      {"range = [0, 40000], step = 0.01", tolerantRead, around(1.6, 0.4), ""},
@@ -150,7 +156,7 @@ func TestAnotherUnitIsAskedAbout(t *testing.T) {
 // The magnitude is outside ε, so it has to be coarse, and must not depend on an outlier.
 func TestAPrivateDraftStatesACoarseMagnitude(t *testing.T) {
 	for median, want := range map[float64]float64{0.04: 0.03, 0.7: 1, 1.5: 1, 4.2: 3, 61: 100, 139: 100, 250: 300} {
-		m := fileWith(t, "ward.csv", tableOf(every(200, 1e6, around(median, 0.1))))
+		m := fileWith(t, "ward.csv", tableOf(every(200, 1e6, around(median, 0.6))))
 		m.Options = Options{WithoutRanges: true, ListsCodes: true}
 		draft, err := Describe(t.Context(), m, nil)
 		require.NoError(t, err)
@@ -160,6 +166,21 @@ func TestAPrivateDraftStatesACoarseMagnitude(t *testing.T) {
 		if v := d.Find("x"); v.Magnitude != want || v.Range != NoRange {
 			t.Errorf("the median %v gives %+v, want the magnitude %v and no range", median, v, want)
 		}
+	}
+}
+
+// A rough magnitude, as earlier drafts have, must not pass for a fine one.
+func TestANarrowMeasurementHasTenMagnitudesToADecade(t *testing.T) {
+	seen := map[float64]bool{}
+	for median := 10.0; median < 100; median++ {
+		m := bulk{0.8 * median, median, 1.2 * median}.magnitude()
+		seen[m] = true
+		if !isFine(m) || !(max(m/median, median/m) < 1.15) {
+			t.Errorf("the median %v has the magnitude %v", median, m)
+		}
+	}
+	if len(seen) != 10 || isFine(0.03) || isFine(100) {
+		t.Errorf("got the magnitudes %v", seen)
 	}
 }
 

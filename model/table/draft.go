@@ -19,9 +19,6 @@ type Draft struct {
 	Table      string    `json:"table"`                // the text of a table.toml
 	Report     *Report   `json:"report"`               // of the table as the two describe it
 	LeftOut    []LeftOut `json:"left_out"`             // columns
-
-	// RareLevels names the levels that a private draft leaves out, or is "". It is for the drafter's own hospital.
-	RareLevels string `json:"-"`
 }
 
 // Describe drafts a dictionary and a table.toml for the table that a mapping names. If there is a dictionary already, it drafts
@@ -32,8 +29,10 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		return nil, err
 	}
 	draft := &Draft{LeftOut: []LeftOut{}}
-	own := m.clone()
-	if d == nil {
+	var own *Mapping
+	if d != nil {
+		own = m.KeyedBy(d).clone()
+	} else {
 		drafting := &drafter{}
 		drafting.add(s, m)
 		_, reports, err := drafting.draft()
@@ -43,7 +42,6 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 		d = drafting.selected(m.Options)
 		own = drafting.mappings[0]
 		draft.Report = reports[0]
-		draft.RareLevels = drafting.describeRareLevels()
 		draft.LeftOut = append(draft.LeftOut, drafting.left...)
 		source := m.Source()
 		if m.IsListing() { // the folder's name could be a patient's
@@ -87,7 +85,6 @@ func (d *drafter) selected(options Options) *Dictionary {
 	for _, v := range d.dictionary.Variables {
 		if some.Find(v.Name) == nil {
 			d.left = append(d.left, LeftOut{Column: v.Name, Why: "the study does not use it"})
-			d.rare = slices.DeleteFunc(d.rare, func(levels string) bool { return strings.HasPrefix(levels, v.Name+" = ") })
 		}
 	}
 	return some
@@ -140,11 +137,8 @@ func (m *Mapping) adopt(r *Report, d *Dictionary) bool {
 			if v := d.Find(f.Variable); to == "…" && (v == nil || v.Levels == nil) {
 				continue // "…" is a placeholder, and the report asks a person for the number
 			}
-			if m.Recode[f.Variable] == nil {
-				m.Recode[f.Variable] = map[string]any{}
-			}
 			if _, ok := m.Recode[f.Variable][from]; !ok {
-				m.Recode[f.Variable][from] = to
+				m.addRecoding(f.Variable, from, to)
 				changed = true
 			}
 		}

@@ -49,7 +49,9 @@ func (d *drafter) usableColumns(table int) (columns []draftedColumn, err error) 
 
 	mapped := map[string]string{}
 	for _, name := range sortedKeys(m.Column) {
-		mapped[m.Column[name]] = name
+		if header := strings.TrimSpace(m.Column[name]); header != "" {
+			mapped[header] = name
+		}
 	}
 
 	for at, p := range profiles {
@@ -63,11 +65,15 @@ func (d *drafter) usableColumns(table int) (columns []draftedColumn, err error) 
 			d.leaveOut(cmp.Or(mapped[p.name], p.name), "policy.toml refuses it")
 		default:
 			h := ParseHeading(cmp.Or(mapped[p.name], p.name))
-			sought := SoughtVariable{Name: cmp.Or(mapped[p.name], h.Name), Label: h.Label, Unit: h.Unit}
+			sought := SoughtVariable{Name: h.Name, Label: h.Label, Unit: h.Unit}
+			if isName(mapped[p.name]) {
+				sought.Name = mapped[p.name]
+			}
+			p.key = mapped[p.name]
 			columns = append(columns, draftedColumn{p, h.Text, sought})
 		}
 	}
-	return columns, nil
+	return d.followColumnLines(table, columns)
 }
 
 // join adds a table's columns to the candidates that they match, and makes candidates of the others.
@@ -165,10 +171,10 @@ func (c *candidate) column() string {
 	return c.in[at].name
 }
 
-// assign makes the mappings read the tables' columns as a variable.
+// assign makes the mappings read the tables' columns as a variable, unless a line of table.toml says otherwise.
 func (d *drafter) assign(c *candidate) {
 	for i, p := range c.in {
-		if p != nil && p.name != c.name {
+		if _, hasLine := d.mappings[i].Column[c.name]; p != nil && p.name != c.name && !hasLine {
 			d.mappings[i].Column[c.name] = p.name
 		}
 	}

@@ -1,6 +1,7 @@
 package table
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -76,10 +77,6 @@ func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 		}
 	}
 
-	if want := `ward = "zebrafinch"; dialysis = "peritoneal"`; !strings.Contains(draft.RareLevels, want) {
-		t.Errorf("the drafter reads %q, want %s", draft.RareLevels, want)
-	}
-
 	d, err := ParseDictionary([]byte(draft.Dictionary))
 	require.NoError(t, err)
 	for name, want := range map[string][]string{"ward": {"east", "west"}, "dialysis": {"no", "yes"}, "outcome": {"care", "died", "home"}} {
@@ -94,9 +91,130 @@ func TestAPrivateDraftHasOnlyNamesKindsAndCommonLevels(t *testing.T) {
 		t.Errorf("dose has the range %v, want %v", got, NoRange)
 	}
 
-	// The texts that the draft lacks are gaps, about which nobody has to decide.
+	// Nobody has to decide about the texts that the draft lacks.
 	tolerance := &Tolerance{Outcome: []string{"outcome"}, Event: "outcome", IsPrivate: true}
 	_, report, err := Open(t.Context(), &Mapping{File: file, Options: Options{Tolerance: tolerance}}, d)
 	require.NoError(t, err)
 	require.NoError(t, report.Err())
+}
+
+// privateOptions are those of the draft for --outcome died.
+var privateOptions = Options{HasDot: true, WithoutRanges: true, ListsCodes: true, Training: &Training{Decisive: []string{"died"}}}
+
+// draftPrivately returns the dictionary that a hospital would propose, as its partners read it, and its text below the file's name.
+func draftPrivately(t *testing.T, m *Mapping) (*Dictionary, string) {
+	t.Helper()
+	m.Options = privateOptions
+	draft, err := Describe(t.Context(), m, nil)
+	require.NoError(t, err)
+	d, err := ParseDictionary([]byte(draft.Dictionary))
+	require.NoError(t, err)
+	_, text, _ := strings.Cut(draft.Dictionary, "\n")
+	return d, text
+}
+
+// wardWith returns a table of 400 patients with an outcome and one more column.
+func wardWith(t *testing.T, header string, cell func(row int) string) *Mapping {
+	return fileWith(t, "ward.csv", invent("died;"+header, 400, func(row int) string { return fmt.Sprint(row%2, ";", cell(row)) }))
+}
+
+// first gives the first rows one cell, and the rest others.
+func first(rows int, cell string, rest func(int) string) func(int) string {
+	return func(row int) string {
+		if row < rows {
+			return cell
+		}
+		return rest(row)
+	}
+}
+
+func TestOneCommonLevelKeepsAColumn(t *testing.T) {
+	const number, leftOut = "a number", "left out"
+	numbered := func(prefix string, n int) func(int) string {
+		return func(row int) string { return fmt.Sprint(prefix, row%n) }
+	}
+
+	for name, c := range map[string]struct {
+		header string
+		cell   func(int) string
+		want   string
+	}{
+		"never ventilated":   {"x", inTurn("0"), "0 1"},
+		"always no":          {"x", inTurn("No"), "No yes"},
+		"yes or empty":       {"x", inTurn("yes|"), "no yes"},
+		"only men":           {"x", inTurn("M"), "f M"},
+		"one stage":          {"x", inTurn("II"), "II"},
+		"beside rare levels": {"x", first(40, "II", numbered("rare ", 90)), "II"},
+		"a constant":         {"x", inTurn("37"), number},
+		"1 or empty":         {"x", inTurn("1|"), number},
+		"a dose of 0":        {"x", inTurn("0.0"), number},
+		"a rare short code":  {"x", first(3, "2", inTurn("0|1|9")), "0 1 9"},
+		"numbered codes":     {"admission_type", first(50, "7", numbered("1", 80)), "7"},
+		"synonyms":           {"x", first(12, "ja", first(25, "yes", inTurn("no|no|nein"))), "no yes"},
+		"white and west":     {"x", inTurn("F|W|X"), "F W X"},
+		"no test":            {"x", inTurn("no|negative|positive"), "no negative positive"},
+		"free text":          {"x", first(40, "none", numbered("note ", 400)), leftOut},
+		"only rare levels":   {"x", numbered("rare ", 25), leftOut},
+		"the own centre":     {"centre", inTurn("Ash"), leftOut},
+	} {
+		d, _ := draftPrivately(t, wardWith(t, c.header, c.cell))
+		got := leftOut
+		if v := d.Find(c.header); v != nil {
+			got = cmp.Or(strings.Join(v.Levels, " "), number)
+		}
+		if got != c.want {
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestAPrivateDraftKeepsTheCommonestOfHundredsOfCodes(t *testing.T) {
+	var cells, want []string
+	for code := range 600 {
+		rows := 2
+		if code%15 == 0 { // 40 common codes, of which the later are commoner
+			rows = 20 + code/15
+		}
+		if rows >= 30 {
+			want = append(want, fmt.Sprint(100+code))
+		}
+		cells = append(cells, slices.Repeat([]string{fmt.Sprint(100 + code)}, rows)...)
+	}
+
+	d, _ := draftPrivately(t, fileWith(t, "ward.csv", invent("died,diag_1", len(cells), func(row int) string {
+		return fmt.Sprint(row%2, ",", cells[row])
+	})))
+	if v := d.Find("diag_1"); v == nil || !slices.Equal(v.Levels, want) {
+		t.Errorf("got %+v, want the levels %q", v, want)
+	}
+}
+
+// ε does not cover the draft, so it must be the same with and without a second value that 19 patients have.
+func TestARareSecondValueLeavesNoTraceInAPrivateDraft(t *testing.T) {
+	for _, c := range [][2]string{{"0", "1"}, {"0", "7"}, {"1", "0"}, {"1", "2"}, {"yes", "nein"}, {"II", "IV"}, {"F", "divers"}} {
+		_, want := draftPrivately(t, wardWith(t, "x", inTurn(c[0])))
+		for _, patients := range []int{1, 5, 19} {
+			if _, got := draftPrivately(t, wardWith(t, "x", first(patients, c[1], inTurn(c[0])))); got != want {
+				t.Errorf("%d patients with %s turn\n%s\ninto\n%s", patients, c[1], want, got)
+			}
+		}
+	}
+
+	// Rows are no patients.
+	stays := first(60, "zebrafinch", inTurn("east|west"))
+	_, text := draftPrivately(t, fileWith(t, "ward.csv", invent("patient_id,died,x", 900, func(row int) string {
+		return fmt.Sprint(1000+row/4, ",", row%2, ",", stays(row))
+	})))
+	if strings.Contains(text, "zebrafinch") || !strings.Contains(text, "east") {
+		t.Errorf("want only the levels of 20 patients in\n%s", text)
+	}
+}
+
+func TestOnlyAPrivateDictionaryHasASingleLevel(t *testing.T) {
+	const variable = "[variable]\nx = { levels = ['II'] }"
+	if _, err := ParseDictionary([]byte(variable)); err == nil {
+		t.Error("an ordinary dictionary has a category of one level")
+	}
+	_, err := ParseDictionary([]byte("missing = " + tomlList(append([]string{"?"}, FixedMissing...)) + "\n" + variable))
+	require.NoError(t, err)
 }

@@ -19,13 +19,11 @@ func (d *drafter) setRange(v *Variable, opened []*loader) bool {
 
 	var values []float64
 	for _, o := range opened {
-		switch in := o.byName[v.Name].plain; {
-		case in == nil:
-		case values == nil:
+		if own := o.draftedNumbers(v); values == nil {
 			// The first table needs no copy. Clip makes any later append copy, rather than write into the loader's array.
-			values = slices.Clip(in.values)
-		default:
-			values = append(values, in.values...)
+			values = slices.Clip(own)
+		} else {
+			values = append(values, own...)
 		}
 	}
 	if !slices.ContainsFunc(values, func(x float64) bool { return !math.IsNaN(x) }) {
@@ -91,8 +89,9 @@ func (d *drafter) setDateRange(v *Variable, opened []*loader) bool {
 	// Adding the table's index in the high bits keeps the patients of different tables apart.
 	each := func(visit func(day *float64, patient uint64)) {
 		for i, o := range opened {
-			for row, in := 0, o.byName[v.Name].plain; in != nil && row < len(in.values); row++ {
-				visit(&in.values[row], o.sheet.patients.patientAt(o.lines[row])+uint64(i)<<40)
+			days := o.draftedNumbers(v)
+			for row := range days {
+				visit(&days[row], o.sheet.patients.patientAt(o.lines[row])+uint64(i)<<40)
 			}
 		}
 	}

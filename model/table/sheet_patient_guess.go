@@ -145,7 +145,7 @@ func (s *sheet) declaredColumns(m *Mapping, d *Dictionary) (columns []int) {
 		if !v.Identifier {
 			continue
 		}
-		if header, isMapped := m.Column[v.Name]; isMapped {
+		if header, isMapped := m.KeyedBy(d).Column[v.Name]; isMapped {
 			columns = append(columns, s.columnsWhere(func(name string) bool { return name != "" && name == strings.TrimSpace(header) })...)
 		} else if match := PairHeadings([]SoughtVariable{v.sought()}, s.names, Unqualified)[0]; !match.IsAmbiguous {
 			columns = append(columns, match.Columns...)

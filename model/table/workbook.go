@@ -278,6 +278,7 @@ func expectedColumns(m *Mapping, d *Dictionary) map[string]bool {
 		return names
 	}
 
+	m = m.KeyedBy(d)
 	for _, v := range d.Variables {
 		column, mapped := m.Column[v.Name]
 		if !mapped {

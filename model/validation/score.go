@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/result"
@@ -53,7 +54,11 @@ func Of(m *fitted.Model, layout *table.Layout, unused []string, mapping table.Ma
 		return nil
 	}
 
-	f := file{m, layout, unused, mapping}
+	known := &table.Dictionary{Variables: slices.Clone(m.Dictionary.Variables)}
+	for _, name := range OutcomeOf(m).Names() {
+		known.Variables = append(known.Variables, table.Variable{Name: name})
+	}
+	f := file{m, layout, unused, *mapping.KeyedBy(known)}
 	var found outcomes
 	headers, err := f.findColumns()
 	if err == nil {

@@ -193,6 +193,7 @@ func (l Last) rereadFor(e Export) (Choice, error) {
 		return c, nil
 	}
 
+	c.Mapping = c.Mapping.KeyedBy(e.Dictionary)
 	c = e.withEncoding(c)
 	c.Mapping.File = e.Found.Mapping.File
 	c.Mapping.Folder = e.Found.Mapping.Folder

@@ -30,6 +30,7 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 	if err != nil {
 		return nil, nil, err
 	}
+	found.Mapping = found.Mapping.KeyedBy(d)
 	found.Mapping.Lenient = true
 	data, err := f.loadRows(ctx, a, found.Mapping)
 	if err != nil {

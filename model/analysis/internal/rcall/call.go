@@ -19,6 +19,7 @@ type Call struct {
 	*Scope              // shared with calls inside
 	LikelihoodOnly bool // the model is fitted only to be compared with another
 	Indicators     bool // every category has treatment contrasts, whatever R would take
+	FindsLevels    bool // the method adds levels of its own and selects among the columns, as adaptive = TRUE does
 }
 
 // Scope is what the calls of one question have in common.
@@ -64,6 +65,8 @@ func (c Call) Variable(e formula.Expr) (*table.Variable, error) {
 	}
 	if v := c.Dictionary.Find(e.Text); v != nil && v.File != nil {
 		return nil, e.Errorf("%s names files or is free text, which only a program can read: see [program] in docs/training.md", v.Name)
+	} else if v != nil && len(v.Levels) == 1 && !c.FindsLevels {
+		return nil, e.Errorf("%s has a single level, which only the default training can use: list all its levels in the dictionary", v.Name)
 	} else if v != nil {
 		return v, nil
 	}
