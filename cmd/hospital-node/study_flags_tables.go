@@ -44,6 +44,7 @@ func (d *design) asked(names []string) cohort.Asked {
 		Without:   d.without,
 		Levels:    d.demo.Levels,
 		Complete:  study.CompleteKey(d.complete),
+		Rho:       (&study.Privacy{Epsilon: d.epsilon}).Rho(),
 		Split:     d.split,
 		Encoding:  d.encoding,
 		Seed:      d.seed,

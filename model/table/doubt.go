@@ -26,6 +26,21 @@ func (f Finding) asDoubt() Finding {
 	return f
 }
 
+// excuseLabels drops the decisions on a private model's inputs that only name a patient or a centre. Each hospital has its own values
+// there, or no such column, and no answer would mend the model.
+func (o *loader) excuseLabels() {
+	o.report.Findings = slices.DeleteFunc(o.report.Findings, func(f Finding) bool {
+		t := o.byName[f.Variable]
+		if !f.Decide || !o.isPrivateInput(t) {
+			return false
+		}
+
+		isPatients := t.plain != nil && o.sheet.patients != nil && o.sheet.patients.column == t.plain.name
+		return isPatients || recordName.MatchString(wordsOf(t.name)) || patientNumberName.MatchString(PlainName(t.name, "_")) ||
+			t.variable.NamesOnlyCentres(true)
+	})
+}
+
 // confirmedUnit is the entry of confirm in table.toml which says that a column has the dictionary's unit.
 const confirmedUnit = "unit"
 
@@ -70,12 +85,16 @@ func (m *Mapping) recodeLine(variable string, texts []string, meaning string) st
 
 const (
 	places       = `site|cent(re|er)|hospital|hosp|clinic|facility|inst|institution|ward|region|provider|prov|cohort|strat(um|a)`
+	records      = `patient|subject|record|case|stay|encounter`
 	numberSuffix = `_?(id|no|nr|nbr|num|number|code)`
 )
 
 var (
 	numberingName = regexp.MustCompile(`(^|_)(id|code|zip|zipcode|postcode)$|^(` + places + `)$|` +
-		`(` + places + `|patient|subject|record|case|stay|encounter)` + numberSuffix + `$`)
+		`(` + places + `|` + records + `)` + numberSuffix + `$`)
+
+	// patientNumberName is stricter: a case_code or a diagnosis_id may say something about the patient.
+	patientNumberName = regexp.MustCompile(`^(id|(` + records + `|pat|subj|participant|study)_?(id|no|nr|nbr|num|number))$`)
 
 	// centreName matches a header in lower case and without punctuation.
 	centreName = regexp.MustCompile(`^(study|trial)?(site|region|country|cohort|cent(re|er)|hosp(ital)?|clinic|facility|institution|` +

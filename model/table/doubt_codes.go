@@ -84,7 +84,7 @@ func (o *loader) doubtCodes(t *target, values []float64) {
 	for _, code := range sortedKeys(rows) {
 		text := plainNumber(code + 0) // which turns −0 into 0
 		h := heap{value: code, rows: rows[code], all: len(values), others: others}
-		if h.isCode(t.variable) && !slices.Contains(o.mapping.confirmed(t.name), text) {
+		if o.isDoubtful(t, h) && !slices.Contains(o.mapping.confirmed(t.name), text) {
 			codes = append(codes, text)
 			counts = append(counts, text+" in "+words.Count(h.rows, "row"))
 		}
@@ -97,6 +97,14 @@ func (o *loader) doubtCodes(t *target, values []float64) {
 				o.mapping.recodeLine(t.name, codes, ""), o.mapping.confirmLine(t.name, codes...)),
 		})
 	}
+}
+
+// isDoubtful reports whether a heap in a target may be a code that would spoil the result.
+func (o *loader) isDoubtful(t *target, h heap) bool {
+	if o.isPrivateInput(t) {
+		return h.needsIndicator(t.variable) && !o.isSureOfIndicator(h)
+	}
+	return h.isCode(t.variable)
 }
 
 // heap is a number of codeLike in a column.

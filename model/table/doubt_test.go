@@ -98,7 +98,6 @@ func TestACodeIsAskedAbout(t *testing.T) {
 		"among the values":  {variable: wide, value: every(10, 999, around(600, 1)), want: "is 999 in 20 rows"},
 		"beside a score":    {variable: wide, value: every(10, 99, from(0, 4)), want: "is 99 in 20 rows"},
 		"-1":                {variable: wide, value: every(5, -1, from(0, 50)), want: "is -1 in 40 rows"},
-		"under privacy":     {variable: wide, options: privateRead, value: every(3, 999, cholesterol), want: "is 999 in 67 rows"},
 		"a converted code":  {variable: wide, mapping: `column.x = "x / 88.4"`, value: every(10, 999, around(80, 0.2)), want: "is 999 in"},
 		"a clipped code":    {variable: "range = [0, 30]", options: tolerantRead, value: every(10, 99.9, around(7, 0.2)), want: "is 99.9 in"},
 		"a further code":    {variable: wide, mapping: "confirm.x = [0]", value: every(10, 999, every(4, 0, cholesterol)), want: "[0, 999]"},
@@ -176,18 +175,15 @@ func TestASkewedMarkerGetsNoMagnitude(t *testing.T) {
 
 func TestFrequentUnknownTextsAreAskedAbout(t *testing.T) {
 	const stages = "[variable]\nx = { levels = ['I', 'II', 'III'] }"
-	private := "missing = " + tomlList(FixedMissing) + "\n" + stages
 
 	for name, c := range map[string]struct{ dictionary, cells, want string }{
-		"a further stage":      {stages, "I|II|III|IV", `recode.x = { IV = "…" }`},
-		"in a private study":   {private, "I|II|III|IV", `recode.x = { IV = "…" }`},
-		"another language":     {"[variable]\nx = { levels = ['female', 'male', 'other'] }", "nő|férfi", "férfi"},
-		"none":                 {stages, "I|II|III|none", "none"},
-		"texts among numbers":  {"[variable]\nx = { range = [0, 10] }", "1|2|3|negative", "negative"},
-		"a grade beside 9":     {"[variable]\nx = { levels = ['0', '1', '2', '9'] }", strings.Repeat("0|1|2|", 6) + "3", `3 = "…"`},
-		"stray cells":          {stages, strings.Repeat("I|II|III|", 15) + "IV", ""},
-		"rare at the proposer": {private, strings.Repeat("I|II|III|", 4) + "IV|V|VI", ""},
-		"unknown":              {stages, "I|II|unknown", ""},
+		"a further stage":     {stages, "I|II|III|IV", `recode.x = { IV = "…" }`},
+		"another language":    {"[variable]\nx = { levels = ['female', 'male', 'other'] }", "nő|férfi", "férfi"},
+		"none":                {stages, "I|II|III|none", "none"},
+		"texts among numbers": {"[variable]\nx = { range = [0, 10] }", "1|2|3|negative", "negative"},
+		"a grade beside 9":    {"[variable]\nx = { levels = ['0', '1', '2', '9'] }", strings.Repeat("0|1|2|", 6) + "3", `3 = "…"`},
+		"stray cells":         {stages, strings.Repeat("I|II|III|", 15) + "IV", ""},
+		"unknown":             {stages, "I|II|unknown", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rows := invent("age,x", 200, func(row int) string { return "50," + inTurn(c.cells)(row) })

@@ -3,7 +3,6 @@ package table
 import (
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 )
 
@@ -12,15 +11,8 @@ import (
 
 // doubtTexts turns the finding on an input's unknown texts into a doubt, and reports whether they are frequent enough for that.
 func (o *loader) doubtTexts(t *target, f *Finding) bool {
-	if !o.mapping.Options.AsksDoubts {
+	if !o.mapping.Options.AsksDoubts || o.isPrivateInput(t) { // the private model gives them an indicator
 		return false
-	}
-
-	// A private draft leaves out the levels that are rare at its proposer, whose own table must fit it. It does so by design, and a
-	// larger partner has more of them.
-	least, oneIn := minSharers, 10
-	if slices.Equal(o.dictionary.Missing, FixedMissing) {
-		least, oneIn = minPrivateSharers, 6
 	}
 
 	var shared []string
@@ -29,7 +21,7 @@ func (o *loader) doubtTexts(t *target, f *Finding) bool {
 		switch {
 		case meansUnknown(one.text):
 			unknown -= one.rows
-		case one.enough() && one.rows >= least:
+		case one.enough():
 			shared = append(shared, one.text)
 			inShared += one.rows
 		}
@@ -40,7 +32,7 @@ func (o *loader) doubtTexts(t *target, f *Finding) bool {
 	isMost := unknown >= minSharers && 2*unknown > values
 	mayBeGrades := shared != nil && ShortCodes(v.Levels) != nil                 // further codes beside 0, 1, 2 and 9 matter however few have them
 	isList := v.Levels == nil && t.plain != nil && o.formats[t.plain.at].isList // with one cell more or less, they might be decimals
-	isFrequent := oneIn*inShared > values || isList
+	isFrequent := isNotable(inShared, values) || isList
 	if !isMost && !isFrequent && !mayBeGrades || v.NamesOnlyCentres(isMost) {
 		return false
 	}

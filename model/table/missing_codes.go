@@ -12,17 +12,19 @@ var MissingCodes = []float64{-1, -7, -8, -9, -99, -999, -9999, 99, 99.9, 888, 99
 // CodesBeyond returns the [MissingCodes] that lie far outside a range. A tolerant network takes them for gaps, because clipping would make their
 // patients look the most extreme of all. Exported models and stored studies depend on this rule, so it never changes.
 func CodesBeyond(low, high float64) []float64 {
-	return slices.DeleteFunc(slices.Clone(MissingCodes), func(code float64) bool {
-		factor := 1.5
-		if math.Abs(code) < 888 { // an age of 99 is no code, even if the range ends at 60
-			factor = 5
-		}
+	return slices.DeleteFunc(slices.Clone(MissingCodes), func(code float64) bool { return !liesBeyond(code, low, high) })
+}
 
-		if code > 0 {
-			return code <= factor*high
-		}
-		return low < 0 && (code > -99 || code >= factor*low)
-	})
+func liesBeyond(code, low, high float64) bool {
+	factor := 1.5
+	if math.Abs(code) < 888 { // an age of 99 is no code, even if the range ends at 60
+		factor = 5
+	}
+
+	if code > 0 {
+		return code > factor*high
+	}
+	return low >= 0 || code <= -99 && code < factor*low
 }
 
 // MaxShortCode is the highest code of a scale on which 9 usually means unknown.

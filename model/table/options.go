@@ -54,6 +54,8 @@ type Options struct {
 	Events []string
 	// Tolerance is set for a network with tolerant = TRUE or adaptive = TRUE. Unlike Training, it changes values.
 	Tolerance *Tolerance
+	// Rho is the ρ of zCDP that a private network spends, which decides how small a heap it finds. 0 stands for that of ε = 3.
+	Rho float64
 
 	isNew bool            // see [ReadNew]
 	only  string          // see [Layout.ReadAlso]

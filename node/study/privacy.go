@@ -3,6 +3,7 @@ package study
 import (
 	"cmp"
 	"errors"
+	"math"
 
 	"consilium/model"
 	"consilium/model/analysis"
@@ -22,6 +23,17 @@ type Privacy struct {
 // Stated returns ε and δ as approvals and results state them.
 func (p *Privacy) Stated() privacy.Guarantee {
 	return privacy.Guarantee{Epsilon: p.Epsilon, Delta: cmp.Or(p.Delta, DefaultDelta)}
+}
+
+// Rho returns the ρ of zCDP that the study may spend. It is 0 without [privacy], and for an ε or δ that no study can have.
+func (p *Privacy) Rho() float64 {
+	if p == nil {
+		return 0
+	}
+	if g := p.Stated(); g.Epsilon > 0 && g.Epsilon < math.Inf(1) && g.Delta > 0 && g.Delta < 1 {
+		return privacy.Rho(g.Epsilon, g.Delta)
+	}
+	return 0
 }
 
 // checkPrivacy refuses [privacy] in a kind of study that reveals no sums to add noise to. model.NewProgram checks how a task's model

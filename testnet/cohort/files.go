@@ -31,6 +31,8 @@ type Asked struct {
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
 	KeepsNames bool // a draft's variables are not renamed as the questions call them
 
+	Rho float64 // as in [table.Options]
+
 	// Rules are zero for a new study. With any others the tables raise no doubts: the run was saved, or its nodes ask for themselves.
 	Rules table.Rules
 
@@ -225,6 +227,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	c := &Cohort{}
 	options := asked.draftOptions()
 	options.Tolerance = outcome.ToleranceOf(asked.Questions, outcome.Selection{Population: asked.Population, Complete: asked.Complete})
+	options.Rho = asked.Rho
 	options.Rules = asked.Rules
 	options.AsksDoubts = asked.Rules == 0
 	_, clusters := clustersOf(asked.Questions)
