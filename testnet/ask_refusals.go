@@ -17,6 +17,7 @@ import (
 	"consilium/paillier"
 	"consilium/protocol"
 	"consilium/protocol/scheme"
+	"consilium/testnet/cohort"
 	"consilium/testnet/input"
 	"consilium/testnet/rehearsal"
 	"consilium/testnet/rig"
@@ -30,7 +31,7 @@ func (ask AskOptions) forecast() *rehearsal.Forecast {
 // checkAsHospitals checks a study as real hospitals with these tables would, and returns all their reasons to refuse it, such as their
 // disclosure rules. `demo --study` calls it before it rehearses the study. The check needs homes and a signed roster, which are made in a
 // temporary folder; no node starts. Members beyond the tables are helpers.
-func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string, encoding string) error {
+func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string, about cohort.Asked) error {
 	dir, err := os.MkdirTemp("", "consilium-rehearsal-*")
 	if err != nil {
 		return err
@@ -63,8 +64,14 @@ func checkAsHospitals(ctx context.Context, s *study.Study, names, files []string
 		if i < len(files) { // behind them are helpers
 			table = files[i]
 		}
-		if err := tables.RememberEncoding(m.Home, encoding); err != nil {
+		if err := tables.RememberEncoding(m.Home, about.Encoding); err != nil {
 			return &input.Error{Cause: err}
+		}
+		if answers := about.Answers.For(table); table != "" && answers != nil {
+			if err := (tables.Import{File: table}).AddAnswered(ctx, m.Home, answers); err != nil {
+				return &input.Error{Cause: err}
+			}
+			table = "" // the home's current one
 		}
 		_, err := job.New(ctx, place, s, table)
 		for _, reason := range job.Reasons(err) {

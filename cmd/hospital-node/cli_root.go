@@ -21,10 +21,14 @@ import (
 // execute runs the command line and returns the exit code.
 func execute(ctx context.Context, args []string, stdout, stderr io.Writer) int {
 	a := &cli.App{Stdin: os.Stdin, Stdout: stdout, Stderr: stderr, Args: args}
-	root := newRoot(a)
-	root.SetArgs(args)
-	command, err := root.ExecuteContextC(ctx)
-	return a.End(command, err)
+	interview := a.NewInterview()
+	for {
+		root := newRoot(a)
+		root.SetArgs(a.Args)
+		if command, err := root.ExecuteContextC(ctx); !interview.Continues(ctx, err) {
+			return a.End(command, err)
+		}
+	}
 }
 
 func newRoot(a *cli.App) *cobra.Command {

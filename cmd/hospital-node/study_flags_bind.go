@@ -99,7 +99,7 @@ func readsEnvironment(command studyCommand, name string) bool {
 	case proposeCommand:
 		return name == "ask"
 	}
-	return !slices.Contains([]string{"name", "purpose", "outcome", "inputs", "without", "file", "reads", "exact"}, name)
+	return !slices.Contains([]string{"name", "purpose", "outcome", "inputs", "without", "file", "reads", "exact", cli.AnswerFlag}, name)
 }
 
 // given reports whether any of the flags was set.

@@ -56,6 +56,7 @@ func (d *design) foretell(ctx context.Context) (v verdict) {
 		v.warnings = []string{fmt.Sprintf("%s would refuse this study: %v.%s", nodes, v.forecast.Refusal, advice)}
 		if len(d.tables) > 1 && v.forecast.Stops { // the parts of a single table have no table.toml of their own
 			v.stop = cli.BadInput(fmt.Errorf("%s\nA rehearsal takes a table.toml in place of a table, if it also has file = \"…\"", v.warnings[0]))
+			v.stop = table.WithQuestions(v.stop, cohort.QuestionsOf(d.tables, v.forecast.Reports))
 		}
 	} else if losses := d.findLosses(proposed, v.forecast); losses != nil {
 		v.remarks = []string{fmt.Sprintf("%s would do without %s.", nodes, words.And(losses))}

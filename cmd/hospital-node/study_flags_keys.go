@@ -109,6 +109,7 @@ func (d *design) keepOptimiser(call string) string {
 // manifest returns the rehearsal that demo and sim run.
 func (d *design) manifest() (m testnet.Manifest, err error) {
 	m = testnet.Manifest{Hospitals: d.hospitals, Data: d.data, Encoding: d.encoding, Split: d.split, Dropouts: d.dropouts, Faults: d.faults}
+	m.Answers = d.answers
 	if d.command == sweepCommand {
 		m.Away = d.sweep.away
 		m.Runs = d.sweep.runs

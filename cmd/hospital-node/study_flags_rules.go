@@ -14,6 +14,7 @@ import (
 	"consilium/model/nnetcall"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/cohort"
 	"consilium/testnet/input"
 )
 
@@ -60,7 +61,9 @@ func (d *design) read(tables []string) (warnings []string, err error) {
 	}
 	d.chooseKind()
 
-	checks := []func() error{d.checkExcused, d.readLists, d.checkSweep, d.checkValues, d.checkRefused, d.checkKind, d.choosePrivacy}
+	checks := []func() error{
+		d.checkExcused, d.readLists, d.checkSweep, d.checkValues, d.checkRefused, d.checkKind, d.checkAnswers, d.choosePrivacy,
+	}
 	for _, check := range checks {
 		if err := check(); err != nil {
 			return nil, cli.BadInput(err)
@@ -287,6 +290,18 @@ func (d *design) withoutFiles() string {
 
 func (d *design) withoutTexts() string {
 	return reasonIf(len(d.tables) == 0 && d.kind != programKind, "no TABLE is named")
+}
+
+func (d *design) withoutAnswerable() string {
+	return reasonIf(len(d.tables) == 0 && d.command != proposeCommand, "no TABLE is named")
+}
+
+// checkAnswers refuses a rehearsal's malformed answers. Those of a proposal are checked against the hospital's table.
+func (d *design) checkAnswers() error {
+	if len(d.tables) == 0 {
+		return nil
+	}
+	return cohort.Answers(d.answers).Check(d.tables)
 }
 
 func (d *design) withoutDraft() string {

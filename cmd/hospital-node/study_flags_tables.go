@@ -47,6 +47,7 @@ func (d *design) asked(names []string) cohort.Asked {
 		Rho:       (&study.Privacy{Epsilon: d.epsilon}).Rho(),
 		Split:     d.split,
 		Encoding:  d.encoding,
+		Answers:   d.answers,
 		Seed:      d.seed,
 		Loaded:    d.loaded,
 
@@ -67,7 +68,7 @@ func (d *design) readOutcomeFromTables(ctx context.Context) {
 	}
 	d.loaded = map[string][]byte{}
 	for _, file := range d.tables {
-		if m, err := table.MappingIn(file, d.encoding); err == nil {
+		if m, err := (cohort.Asked{Encoding: d.encoding, Answers: d.answers}).MappingOf(file); err == nil {
 			headers = append(headers, cohort.Headers(ctx, m)...)
 			d.loaded[file] = m.Options.Loaded
 		}

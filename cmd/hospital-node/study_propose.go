@@ -65,6 +65,7 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 				return nil, err
 			}
 			f.Exact = d.exact
+			f.Answers = d.answers
 			if d.kind == fileKind {
 				return proposeStudy(cmd.Context(), a, f, d.studyFile)
 			}
@@ -76,6 +77,7 @@ func newStudyPropose(a *cli.App) *cobra.Command {
 
 	d.bind(cmd, proposeCommand)
 	cmd.Flag("dictionary").Usage = "dictionary of the variables (default: the home's, the latest study's, or a draft)"
+	cmd.Flag(cli.AnswerFlag).Usage = studycmd.AnswerUsage
 	cli.HomeFlag(cmd, &f.Home)
 	cmd.Flags().StringVar(&f.As, "as", "", "who proposes it, for the record and the other hospitals (default: your account's name)")
 	cmd.Flags().BoolVar(&f.Again, "again", false, "with flags, - or [privacy]: propose a new study even if the same one exists")
@@ -122,6 +124,9 @@ func proposeStudy(ctx context.Context, a *cli.App, f *studycmd.Flags, file strin
 			strings.Join(lacks, "\n  "))
 	}
 
+	if err := f.TakeAnswers(ctx, a, files); err != nil {
+		return nil, err
+	}
 	f.WarnOfWrites(a)
 	shown, err := client.Propose(ctx, service.Wanted{
 		Person: cmp.Or(f.As, cli.PersonName()),
@@ -132,7 +137,7 @@ func proposeStudy(ctx context.Context, a *cli.App, f *studycmd.Flags, file strin
 		Folder: f.Folder(),
 	})
 	if err != nil {
-		return nil, job.NameInAdvice(err, file)
+		return nil, studycmd.WithQuestions(job.NameInAdvice(err, file))
 	}
 	f.WarnOfReach(a, shown.Provenance)
 	return studycmd.ReportProposal(a, shown), nil

@@ -8,7 +8,7 @@ import (
 )
 
 // A doubt is a finding on cells that can be read, but probably do not mean what they would be read as. It changes no value. Under
-// [Options.AsksDoubts] it is a decision, whose hint has the lines for table.toml that settle it either way. Otherwise it is not reported.
+// [Options.AsksDoubts] it is a decision, whose answers settle it either way. Otherwise it is not reported.
 // Fewer than minSharers cells raise none.
 
 // minToJudge is the number of values from which on a pattern in them is unlikely to be chance.
@@ -72,13 +72,24 @@ func checkConfirmed(entries []any) error {
 
 // recodeLine returns a variable's line for table.toml with a meaning for some further texts. The file can have only one such line.
 func (m *Mapping) recodeLine(variable string, texts []string, meaning string) string {
+	meanings := map[string]string{}
+	for _, text := range texts {
+		meanings[text] = meaning
+	}
+	return m.recodeLineOf(variable, meanings)
+}
+
+// recodeLineOf is recodeLine for texts with different meanings.
+func (m *Mapping) recodeLineOf(variable string, meanings map[string]string) string {
 	var pairs []string
 	for _, from := range sortedKeys(m.Recode[variable]) {
-		to, _ := plainText(m.Recode[variable][from]) // was checked when it was read
-		pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
+		if _, isReplaced := meanings[from]; !isReplaced {
+			to, _ := plainText(m.Recode[variable][from]) // was checked when it was read
+			pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
+		}
 	}
-	for _, text := range texts {
-		pairs = append(pairs, tomlKey(text)+" = "+tomlText(meaning))
+	for _, from := range sortedKeys(meanings) {
+		pairs = append(pairs, tomlKey(from)+" = "+tomlText(meanings[from]))
 	}
 	return fmt.Sprintf("recode.%s = { %s }", tomlKey(variable), strings.Join(pairs, ", "))
 }

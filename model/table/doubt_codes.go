@@ -58,8 +58,10 @@ func (o *loader) doubtOneOrTwo(t *target, values []float64) {
 		o.doubt(Finding{
 			Variable: t.name,
 			Message:  "is 1 or 2, but 0 or 1 in another table, so this table may have another coding",
-			Hint: fmt.Sprintf("say in table.toml what they mean: %s. If they are counts, write %s",
-				o.mapping.recodeLine(t.name, []string{"1", "2"}, "…"), o.mapping.confirmLine(t.name, "2")),
+			Answers: []Answer{
+				{"they are other codes", o.mapping.recodeLine(t.name, []string{"1", "2"}, "…")},
+				{"they are counts", o.mapping.confirmLine(t.name, "2")},
+			},
 		})
 	}
 }
@@ -93,8 +95,10 @@ func (o *loader) doubtCodes(t *target, values []float64) {
 		o.doubt(Finding{
 			Variable: t.name,
 			Message:  fmt.Sprintf("is %s, which looks like a code", words.And(counts)),
-			Hint: fmt.Sprintf(`if that means "not measured", write %s in table.toml. If it is a real value, write %s`,
-				o.mapping.recodeLine(t.name, codes, ""), o.mapping.confirmLine(t.name, codes...)),
+			Answers: []Answer{
+				{`that means "not measured"`, o.mapping.recodeLine(t.name, codes, "")},
+				{"it is a real value", o.mapping.confirmLine(t.name, codes...)},
+			},
 		})
 	}
 }
@@ -234,8 +238,10 @@ func (o *loader) doubtLabel(t *target) {
 		}
 
 		hint := `if that means "unknown", remove these rows from the table`
+		var answers []Answer
 		if patients[code].enough() {
-			hint += ". If it is a real value, write " + o.mapping.confirmLine(t.name, text) + " in table.toml"
+			answers = []Answer{{"it is a real value", o.mapping.confirmLine(t.name, text)}}
+			hint += "; " + describeAnswers(answers)
 		} else {
 			text = "one of -9, -99 and -999"
 		}
@@ -243,6 +249,7 @@ func (o *loader) doubtLabel(t *target) {
 			Variable: t.name,
 			Message:  fmt.Sprintf("is %s in %s, which the label's rule takes for a known outcome", text, words.Count(rows[code], "row")),
 			Hint:     hint,
+			Answers:  answers,
 		})
 	}
 }

@@ -57,8 +57,10 @@ func (o *loader) doubtLoneLevels() {
 		o.doubt(Finding{
 			Variable: t.name,
 			Message:  fmt.Sprintf("%s, and is empty in %s of %s", found, words.Thousands(gaps), words.Count(rows, "row")),
-			Hint: fmt.Sprintf("if empty means %s, write %s in table.toml. If it means unknown, write %s", tomlText(other),
-				o.mapping.recodeLine(t.name, texts, other), o.mapping.recodeLine(t.name, texts, "")),
+			Answers: []Answer{
+				{"empty means " + tomlText(other), o.mapping.recodeLine(t.name, texts, other)},
+				{"it means unknown", o.mapping.recodeLine(t.name, texts, "")},
+			},
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package table
 
 import (
-	"fmt"
 	"math"
 	"strings"
 )
@@ -37,11 +36,12 @@ func (o *loader) doubtTexts(t *target, f *Finding) bool {
 		return false
 	}
 
-	f.Hint = fmt.Sprintf(`to do without this column, write column.%s = "" in table.toml`, tomlKey(t.name))
 	if shared != nil {
-		f.Hint = fmt.Sprintf(`say in table.toml what they mean, with "" for missing: %s. Or do without the column: column.%s = ""`,
-			o.mapping.recodeLine(t.name, shared[:min(len(shared), maxDraftedLevels)], "…"), tomlKey(t.name))
+		line := o.mapping.recodeLine(t.name, shared[:min(len(shared), maxDraftedLevels)], "…")
+		f.Answers = []Answer{{`you know their meanings, with "" for missing`, line}}
 	}
+	f.Answers = append(f.Answers, Answer{"the study can do without this column", columnLine(t.name, "")})
+	f.Hint = describeAnswers(f.Answers)
 	if v.Levels != nil {
 		f.Hint += ". If they are further levels, the dictionary has to list them"
 	}

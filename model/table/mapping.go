@@ -182,8 +182,7 @@ func ParseMapping(text []byte) (*Mapping, error) {
 
 	// A line such as recode.x = … that is pasted below [column] would become a key of that table.
 	for _, key := range keysInOrder(text) {
-		if sections := []string{"column", "recode", "confirm"}; len(key) > 2 && slices.Contains(sections, key[0]) &&
-			slices.Contains(sections, key[1]) {
+		if len(key) > 2 && slices.Contains(keysOfVariables, key[0]) && slices.Contains(keysOfVariables, key[1]) {
 			return nil, atLine(text,
 				fmt.Errorf("it is inside the section [%s]: move it above the first section, or into "+
 					"[%s] without %s", key[0], key[1], key[1]+"."),

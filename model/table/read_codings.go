@@ -39,6 +39,7 @@ func (o *loader) checkCodings() {
 				own = append(own, &invalidText{text: code})
 			}
 		}
+		f.Answers = nil // of a doubt
 		f.proposed = proposal{recode: map[string]string{}}
 		for _, one := range own {
 			f.proposed.recode[one.text] = "…"

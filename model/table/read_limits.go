@@ -106,6 +106,7 @@ type comparedColumn struct {
 func (c comparedColumn) judge(f *Finding) {
 	var harmful, open, pairs, cells []string
 	rows := 0
+	standIns := map[string]string{}
 	for _, text := range sortedKeys(c.input.beyond) {
 		group := c.input.beyond[text]
 		standIn, exists := c.standIn(group)
@@ -131,6 +132,7 @@ func (c comparedColumn) judge(f *Finding) {
 		}
 		if isHarmful || !c.target.toleratesNumbers() {
 			pairs = words.Add(pairs, pair)
+			standIns[text] = strings.TrimPrefix(pair, shown+" = ")
 		}
 	}
 	if harmful == nil {
@@ -148,6 +150,8 @@ func (c comparedColumn) judge(f *Finding) {
 	}
 	if cells != nil {
 		f.Hint += "; data check --show prints the texts that fewer than 5 patients share"
+	} else {
+		f.proposed.limits = standIns
 	}
 }
 

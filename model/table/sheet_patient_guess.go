@@ -389,8 +389,7 @@ func (o *loader) reportGuess() {
 	if p := o.sheet.declined; p != nil {
 		f := Finding{
 			Message: fmt.Sprintf("the column %s looks like a patient's number, and some of its values repeat", tomlText(p.column)),
-			Hint: fmt.Sprintf(`if it is one, write patient = %s in table.toml, and row = "all", "first" or "last" for the rows that count. `+
-				`Otherwise write patient = "none"`, tomlText(p.column)),
+			Answers: []Answer{setting("it is one", "patient", p.column), setting("it is not", "patient", "none")},
 		}
 		if isKeyName(p.column) {
 			o.doubt(f)

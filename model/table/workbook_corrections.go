@@ -187,7 +187,8 @@ func (o *loader) reportRoundedPatients() {
 		o.report.add(f)
 	case repeats && !p.named:
 		f.Message += ", so those that repeat may be of different patients"
-		f.Hint += fmt.Sprintf(". If they are right, write patient = %s in table.toml", tomlText(p.column))
+		f.Answers = []Answer{setting("they are right", "patient", p.column)}
+		f.Hint += "; " + describeAnswers(f.Answers)
 		o.doubt(f)
 	}
 }

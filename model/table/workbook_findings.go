@@ -130,7 +130,7 @@ func (o *loader) reportHidden() {
 
 	f := Finding{Message: words.Count(hidden.rows, "hidden row counts", "hidden rows count"), Rows: hidden.rows, Lines: hidden.lines}
 	if o.mapping.Hidden == "" {
-		f.Hint = `hidden = "keep" in table.toml counts them, and hidden = "skip" leaves them out`
+		f.Answers = []Answer{setting("they count", "hidden", keepRows), setting("they do not", "hidden", skipRows)}
 	}
 	// Whoever has set a filter may have meant to choose the patients, so a person decides.
 	if o.mapping.Hidden == "" && s.grid.filtered {
@@ -170,7 +170,7 @@ func (o *loader) reportMerged(variables map[int][]string) {
 			Decide:   o.mapping.asksAboutWorkbook(),
 			Variable: variable,
 			Message:  fmt.Sprintf("merged cells among the patients have a value in their first cell only (%s)", words.And(names)),
-			Hint:     `merged = "fill" in table.toml repeats it in the rows below, and merged = "keep" leaves them empty`,
+			Answers:  []Answer{setting("it holds for the rows below", "merged", fillCells), setting("they are empty", "merged", keepCells)},
 		})
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 func TestARefusalsCommandsNameTheStudy(t *testing.T) {
 	p := Place{Roster: &roster.Roster{}}
-	misfit := &MisfitError{errors.New("the value in 4 rows is not a level: data check --show prints the texts")}
+	misfit := &MisfitError{error: errors.New("the value in 4 rows is not a level: data check --show prints the texts")}
 	refusal := p.Refuse("stroke", misfit)
 
 	for study, err := range map[string]error{"stroke": refusal, "'a $1.toml'": NameInAdvice(refusal, "a $1.toml")} {

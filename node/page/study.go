@@ -31,8 +31,9 @@ type studyView struct {
 	Risks               [][]string   // each with its remedies
 	Details             []study.Fact // on these risks
 	Provenance          catalogue.Provenance
-	Misfits             []string // what the data team has to do first
-	OverBudget          string   // why the privacy budget does not cover the study, or empty
+	Misfits             []string     // what the data team has to do first
+	Answers             []answerView // to the questions among these
+	OverBudget          string       // why the privacy budget does not cover the study, or empty
 	Weigh               []string
 	Reveals             []revealed
 	Consents            []service.Consent // other than Reveals and Examples
@@ -109,6 +110,19 @@ func misfitsOf(f *service.Shown) []string {
 	return slices.DeleteFunc(slices.Clone(f.Reasons), func(reason string) bool { return reason == f.OverBudget })
 }
 
+// answerView is an answer to a question on the hospital's table, with the command that gives it and approves the study.
+type answerView struct{ Meaning, Command string }
+
+func answersOf(f *service.Shown) (all []answerView) {
+	for _, q := range f.Questions {
+		for _, a := range q.Answers {
+			command := fmt.Sprintf("hospital-node study approve %s%s --answer %s", f.Name, service.Flags(f.Consents), words.Shell(a.Line))
+			all = append(all, answerView{a.Meaning, command})
+		}
+	}
+	return all
+}
+
 // drafter names the author of a draft, who may ask questions but not propose them to the other hospitals.
 func drafter(l service.Listed) string { return cmp.Or(l.Person, "somebody who may ask") }
 
@@ -119,6 +133,7 @@ func (p *Server) view(f *service.Shown) studyView {
 		ID: f.Hash, Hospital: own, By: words.Name(f.AskedBy), Purpose: f.Purpose, LegalBasis: strings.TrimSuffix(f.Spec.LegalBasis, "."),
 		Text: f.TextHash(), Contact: contactOf(f.Spec, f.Person, words.Name(f.AskedBy)), Brief: f.Brief, Risks: f.Synopsis.Risks,
 		Weigh: p.weigh(f), State: f.Now, Misfits: misfitsOf(f), OverBudget: f.OverBudget, Provenance: f.Provenance,
+		Answers: answersOf(f),
 	}
 	for _, line := range f.Short {
 		if !slices.Contains(weighed, line.Title) && !slices.Contains(shownApart, line.Title) {

@@ -100,6 +100,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	if shown.State == proposal.Finished { // its snapshot may have been removed since
 		why = nil
 	}
+	shown.Questions = questionsIn(why)
 	for _, reason := range job.Reasons(why) {
 		shown.Reasons = append(shown.Reasons, reason.Error())
 		if errors.As(reason, new(*budget.SpentError)) {

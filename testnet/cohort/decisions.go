@@ -16,6 +16,8 @@ import (
 // doubtError lists decisions among which is a doubt.
 type doubtError struct{ error }
 
+func (e doubtError) Unwrap() error { return e.error }
+
 // checkDecisions returns all that a person has to decide in the variables that are asked about, for all tables at once.
 func (c *Cohort) checkDecisions(files []string, reports []*table.Report, asked Asked) error {
 	used, dot := c.usedVariables(asked)
@@ -51,6 +53,7 @@ func (c *Cohort) checkDecisions(files []string, reports []*table.Report, asked A
 	if plainFile != "" && (hasDoubt || outcome.TrainingOf(asked.Questions, nil) != nil) {
 		err = fmt.Errorf("%w.\nA rehearsal takes a table.toml in place of the table, if it also has file = %q", err, plainFile)
 	}
+	err = table.WithQuestions(err, QuestionsOf(files, reports))
 	if hasDoubt {
 		return doubtError{err}
 	}
@@ -116,10 +119,15 @@ func checkSites(ctx context.Context, dictionary, file string, hospitals int, abo
 	if err != nil {
 		return nil // the rehearsal needs no files
 	}
-	about.Encoding = "" // the parts are in UTF-8
-	if _, _, err = readFiles(ctx, dictionary, parts.Mappings, about); !errors.As(err, &doubtError{}) {
+	if _, _, err = readFiles(ctx, dictionary, parts.Mappings, about.ofParts()); !errors.As(err, &doubtError{}) {
 		return nil
 	}
-	return fmt.Errorf("split by %s, %w.\nSuch a line holds for all of %s, in a table.toml that is given in its place. To convert the "+
+
+	var questions []table.Question
+	if open, is := errors.AsType[*table.QuestionsError](err); is {
+		questions = questionsOnWhole(open.Questions)
+	}
+	err = fmt.Errorf("split by %s, %v.\nSuch a line holds for all of %s, in a table.toml that is given in its place. To convert the "+
 		"values of one hospital, give each a table of its own", about.Split, err, filepath.Base(file))
+	return table.WithQuestions(err, questions)
 }

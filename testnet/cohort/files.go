@@ -36,7 +36,8 @@ type Asked struct {
 	// Rules are zero for a new study. With any others the tables raise no doubts: the run was saved, or its nodes ask for themselves.
 	Rules table.Rules
 
-	Encoding string            // of the tables, if the command names one
+	Encoding string // of the tables, if the command names one
+	Answers  Answers
 	Loaded   map[string][]byte // by file, as in [table.Options]
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
@@ -232,7 +233,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	options.AsksDoubts = asked.Rules == 0
 	_, clusters := clustersOf(asked.Questions)
 	for _, file := range files {
-		m, err := table.MappingIn(file, asked.Encoding)
+		m, err := asked.MappingOf(file)
 		if err != nil {
 			return nil, nil, err
 		}

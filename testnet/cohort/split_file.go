@@ -56,16 +56,22 @@ func Mappings(ctx context.Context, dictionary string, files []string, hospitals 
 		if err != nil {
 			return nil, nil, err
 		}
-		files, about.Encoding = parts.Mappings, "" // the parts are in UTF-8
+		files, about = parts.Mappings, about.ofParts()
 	}
 
 	mappings := make([]*table.Mapping, len(files))
 	for i, file := range files {
-		if mappings[i], err = table.MappingIn(file, about.Encoding); err != nil {
+		if mappings[i], err = about.MappingOf(file); err != nil {
 			return nil, nil, err
 		}
 	}
 	return mappings, func() { os.RemoveAll(dir) }, nil
+}
+
+// ofParts returns what is asked of a table's parts. They are in UTF-8, and their table.toml has the answers.
+func (a Asked) ofParts() Asked {
+	a.Encoding, a.Answers = "", nil
+	return a
 }
 
 // isTransient reports whether a table is anything but a plain file. A pipe is gone once it has been read, and an export's command should
@@ -91,7 +97,7 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 		return nil, err
 	}
 
-	m, err := table.MappingIn(file, about.Encoding)
+	m, err := about.MappingOf(file)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +110,7 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 		return nil, err
 	}
 
-	keys, err := keysOfParts(file, m)
+	keys, err := keysOfParts(file, m, about.Answers.For(file))
 	if err != nil {
 		return nil, err
 	}
@@ -207,17 +213,20 @@ func splitRecords(text []byte) (records [][]byte) {
 }
 
 // keysOfParts returns the table.toml of a table's parts, without the key file. It has the keys of the table's own table.toml, if it has
-// one, except for those that describe a source which the parts no longer have.
-func keysOfParts(file string, m *table.Mapping) (map[string]any, error) {
-	keys := map[string]any{}
+// one, and the answers, except for those that describe a source which the parts no longer have.
+func keysOfParts(file string, m *table.Mapping, answers []string) (keys map[string]any, err error) {
+	var text []byte
 	if strings.EqualFold(filepath.Ext(file), ".toml") {
-		text, err := os.ReadFile(file)
-		if err != nil {
+		if text, err = os.ReadFile(file); err != nil {
 			return nil, err
 		}
-		if err := toml.Unmarshal(text, &keys); err != nil {
-			return nil, err
-		}
+	}
+	if text, err = table.WithAnswers(text, answers); err != nil {
+		return nil, err
+	}
+	keys = map[string]any{}
+	if err := toml.Unmarshal(text, &keys); err != nil {
+		return nil, err
 	}
 
 	for key := range strings.FieldsSeq("command runs_in columns layout encoding sheet hidden merged") {

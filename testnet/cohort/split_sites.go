@@ -35,7 +35,7 @@ type siteColumn struct {
 func readSites(ctx context.Context, file string, about Asked) (*siteColumn, error) {
 	name := about.Split
 	c, left, err := readFiles(ctx, "", []string{file}, Asked{
-		Variables: []string{name}, Levels: []string{name}, Encoding: about.Encoding, Rules: table.CurrentRules,
+		Variables: []string{name}, Levels: []string{name}, Encoding: about.Encoding, Answers: about.Answers, Rules: table.CurrentRules,
 	})
 	if err != nil {
 		return nil, fmt.Errorf("split: %w", err)
@@ -50,7 +50,7 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 		return nil, fmt.Errorf("split: %s is missing in %s, and every row needs a hospital: fill it in, or remove those rows",
 			name, words.Count(missing, "row"))
 	}
-	cells, report, err := readCells(ctx, file, about.Encoding, v)
+	cells, report, err := readCells(ctx, file, about, v)
 	if err != nil {
 		return nil, fmt.Errorf("split: %w", err)
 	}
@@ -74,8 +74,8 @@ func readSites(ctx context.Context, file string, about Asked) (*siteColumn, erro
 }
 
 // readCells returns the texts of a drafted variable's cells, without the empty ones.
-func readCells(ctx context.Context, file, encoding string, v *table.Variable) ([]string, *table.Report, error) {
-	m, err := table.MappingIn(file, encoding)
+func readCells(ctx context.Context, file string, about Asked, v *table.Variable) ([]string, *table.Report, error) {
+	m, err := about.MappingOf(file)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -26,7 +26,7 @@ type VerbatimParts struct {
 // patient's, such as titles and the columns' names, are in every part. It returns nil for a table that is not a file of lines, such as a
 // workbook, a folder or a pipe.
 func SplitVerbatim(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*VerbatimParts, error) {
-	m, err := table.MappingIn(file, about.Encoding)
+	m, err := about.MappingOf(file)
 	if err != nil || !isPlainFile(m) {
 		return nil, err
 	}

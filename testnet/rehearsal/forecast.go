@@ -24,6 +24,7 @@ type Forecast struct {
 	// Without a Refusal, these are the questions and the patients as the nodes read them.
 	Questions analysis.Together
 	Tables    []*table.Table
+	Reports   []*table.Report // by hospital; nil for a table that cannot be read
 
 	// Contradicting has the tables that contradict a network's merged stages, and Merged has these stages, once each.
 	Contradicting []string
@@ -51,6 +52,7 @@ func NewForecast(ctx context.Context, s *study.Study, hospitals []*table.Mapping
 
 func (f *Forecast) read(ctx context.Context, s *study.Study, m *table.Mapping) error {
 	rows, report, err := job.Read(ctx, m, s)
+	f.Reports = append(f.Reports, report)
 	if err == nil && s.Population != "" {
 		rows, err = rows.Restrict(s.Population)
 	}

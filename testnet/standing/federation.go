@@ -42,12 +42,15 @@ type Federation struct {
 }
 
 // Table is a hospital of a federation: its name, and the source of its rows. A member without patients has no file.
-type Table struct{ Name, File, Encoding string }
+type Table struct {
+	Name, File, Encoding string
+	Answers              []string // further lines for its table.toml
+}
 
 // Tables returns hospitals named by their files.
-func Tables(files []string, encoding string) (tables []Table) {
+func Tables(files []string, encoding string, answers ...string) (tables []Table) {
 	for _, file := range files {
-		tables = append(tables, Table{cohort.HospitalName(file), file, encoding})
+		tables = append(tables, Table{cohort.HospitalName(file), file, encoding, cohort.Answers(answers).For(file)})
 	}
 	return tables
 }
@@ -141,7 +144,7 @@ func foundFor(ctx context.Context, dir, program string, tables []Table, liars, d
 	f := newFederation(dir, program)
 	for i, m := range members {
 		if source := (snapshots.Import{File: tables[i].File, Encoding: tables[i].Encoding}); source.File != "" {
-			if _, err := source.Add(ctx, m.Home); err != nil {
+			if err := source.AddAnswered(ctx, m.Home, tables[i].Answers); err != nil {
 				return nil, &input.Error{Cause: err}
 			}
 		}

@@ -64,6 +64,9 @@ func (f Playground) digestTable(file string) string {
 	if m, err := table.MappingOf(file); err == nil && m.File != "" && m.File != file {
 		input.DigestPath(digest, m.Path(), f.Dir)
 	}
+	for _, line := range f.Answers.For(file) {
+		fmt.Fprintln(digest, line)
+	}
 	return fmt.Sprintf("%x", digest.Sum(nil))
 }
 

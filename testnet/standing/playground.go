@@ -29,6 +29,7 @@ type Playground struct {
 	Hospitals int    // with invented patients, or among which a single table is split; 0: four
 	Tables    []string
 	Encoding  string // of these, if they are not UTF-8
+	Answers   cohort.Answers
 	Split     string // COLUMN or COLUMN:ALPHA, by which a single table is split; empty: evenly
 	Model     string // "mlp": the study of invented hospitals trains a neural network, slowly enough to watch
 	Scheme    string // of that study; empty: shamir. With paillier, here or in Study, the federation gets the published test key
@@ -144,7 +145,7 @@ func (f Playground) members(ctx context.Context) (all []Table, err error) {
 	if len(f.Tables) == 1 {
 		return f.splitTable(ctx, s)
 	}
-	return Tables(f.Tables, f.Encoding), nil
+	return Tables(f.Tables, f.Encoding, f.Answers...), nil
 }
 
 // addHelpers appends the members without patients that the study names, and refuses a study that they all cannot run.
@@ -177,7 +178,7 @@ func (f Playground) addHelpers(all []Table) ([]Table, error) {
 // splitTable divides the only table among the hospitals. A study, unless it is nil, supplies the dictionary and the clusters that must
 // stay together.
 func (f Playground) splitTable(ctx context.Context, s *study.Study) (tables []Table, err error) {
-	about := cohort.Asked{Encoding: f.Encoding, Split: f.Split, Seed: seedOf(f.Settings.Seed)}
+	about := cohort.Asked{Encoding: f.Encoding, Answers: f.Answers, Split: f.Split, Seed: seedOf(f.Settings.Seed)}
 	var dictionary string
 	if s != nil && s.Dictionary != "" {
 		dictionary = filepath.Join(s.Folder(), s.Dictionary)

@@ -37,11 +37,14 @@ type errorInfo struct {
 	Kind    string `json:"kind"` // for programs; see the kinds below
 
 	At *study.QuestionError `json:"at,omitempty"` // the question that is wrong
+
+	Answers []offer `json:"answers,omitempty"` // to the questions on a table
 }
 
 // Reports adapts a function that returns a report and an error to cobra's RunE. See finish.
 func (a *App) Reports(do func(cmd *cobra.Command, args []string) (any, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
+		a.takesAnswers = cmd.Flags().Lookup(AnswerFlag) != nil
 		cmd.SetContext(progress.With(cmd.Context(), a.slowSteps(time.Now)))
 		fields, err := do(cmd, args)
 		return a.Finish(documentName(cmd), fields, err)
@@ -123,6 +126,7 @@ func (a *App) describe(err error) *errorInfo {
 	info := &errorInfo{Code: exitCode(err), Message: err.Error()}
 	info.Kind = kindOf(err, info.Code)
 	_ = errors.As(err, &info.At)
+	info.Answers = a.offersFor(a.questionsOf(err))
 	if h := (*hintedError)(nil); errors.As(err, &h) {
 		info.Hint = h.hint
 	} else if at := strings.LastIndex(info.Message, "did you mean "); at >= 0 {
@@ -168,6 +172,7 @@ func (a *App) fail(cmd *cobra.Command, args []string, err error) int {
 	if info.Hint != "" && !strings.Contains(info.Message, info.Hint) {
 		a.Screen().Note("hint: " + a.completeAdvice(info.Hint))
 	}
+	fmt.Fprint(a.Screen().Log(), describeOffers(info.Answers)) // a wrapped command could not be pasted
 	return info.Code
 }
 

@@ -36,6 +36,9 @@ func ProposeFromStdin(ctx context.Context, a *cli.App, f *Flags) (*Report, error
 
 // ProposeOnce proposes a study, unless one with the same files is open or has finished.
 func ProposeOnce(ctx context.Context, a *cli.App, f *Flags, files map[string][]byte) (*Report, error) {
+	if err := f.TakeAnswers(ctx, a, files); err != nil {
+		return nil, err
+	}
 	shown, err := service.NewClient(f.Home).Propose(ctx, service.Wanted{
 		Person: cmp.Or(f.As, cli.PersonName()),
 		Files:  files,
@@ -46,7 +49,7 @@ func ProposeOnce(ctx context.Context, a *cli.App, f *Flags, files map[string][]b
 		Folder: f.Folder(),
 	})
 	if err != nil {
-		return nil, err
+		return nil, WithQuestions(err)
 	}
 	return ReportProposal(a, shown), nil
 }

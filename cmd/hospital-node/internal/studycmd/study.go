@@ -32,6 +32,7 @@ type Flags struct {
 	files       string
 	folder      string
 	merged      []string
+	Answers     []string
 	Reveals     []string
 	DiffersFrom []string
 	Exact       bool
@@ -115,6 +116,8 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 			c.Flags().StringArrayVar(&f.merged, "merged", nil,
 				"consent to a model that merges stages of the named input, although this hospital's table contradicts that; repeatable")
 			_ = c.Flags().SetAnnotation("merged", cli.TypedOnlyAnnotation, []string{}) // it exists
+			c.Flags().StringArrayVar(&f.Answers, cli.AnswerFlag, nil, AnswerUsage)
+			_ = c.Flags().SetAnnotation(cli.AnswerFlag, cli.TypedOnlyAnnotation, []string{})
 		case "watch":
 			c.Flags().DurationVar(&f.timeout, "timeout", 0,
 				"stop watching after this time, such as 20s, with exit code 3; the study continues")
@@ -129,7 +132,9 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 				"its remedy. --verbose adds each variable, the exact question and more on each risk.", showStudy),
 		one("approve", "Approve a study for this hospital",
 			"Shows the study unless you have seen it, and approves it. It starts when enough hospitals have\n"+
-				"approved it and are connected. A training without noise needs --exact from each approver.", approveStudy),
+				"approved it and are connected. A training without noise needs --exact from each approver.\n\n"+
+				"If the study has a question on this hospital's table, a terminal offers the answers. Otherwise the\n"+
+				"command is printed with --answer for each.", approveStudy),
 		one("reject", "Reject a study; this is final", "", refuseStudy),
 		one("stop", "Withdraw from a study, or cancel one that this hospital proposed",
 			"This hospital sends nothing further. The others continue if they can, but a study that this hospital\n"+
@@ -260,7 +265,8 @@ func writeStudyFiles(ctx context.Context, f *Flags, hash string) error {
 // approveStudy approves the study that the person read last under this name. If there is none, it shows the study first.
 func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
 	// A decision goes by the typed word, so that the node can check it against what was read under that name.
-	if _, err := a.FindCurrent(ctx, f.Home, name); err != nil {
+	hash, err := a.FindCurrent(ctx, f.Home, name)
+	if err != nil {
 		return nil, err
 	}
 
@@ -273,6 +279,16 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		Folder:  f.Folder(),
 	}
 	f.WarnOfWrites(a)
+	if f.Answers != nil {
+		files, err := client.Files(ctx, hash)
+		if err == nil {
+			err = f.TakeAnswers(ctx, a, files)
+		}
+		if err != nil {
+			return nil, err
+		}
+		reply.IsTextOld = true
+	}
 	listed, err := client.Answer(ctx, name, reply)
 
 	// The node refuses the approval of a study that nobody has read. So it is shown, and approved by the hash of what was shown.
@@ -286,7 +302,7 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		listed, err = client.Answer(ctx, name, reply)
 	}
 	if err != nil {
-		return nil, err
+		return nil, WithQuestions(err)
 	}
 
 	if settings, _ := node.ReadSettings(f.Home); settings.Program != "" && listed.Trains { // showing a study reads its table
