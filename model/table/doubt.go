@@ -8,7 +8,7 @@ import (
 )
 
 // A doubt is a finding on cells that can be read, but probably do not mean what they would be read as. It changes no value. Under
-// [Options.AsksDoubts] it is a decision, whose hint has the lines for table.toml that settle it either way. Otherwise it is not reported.
+// [Options.AsksDoubts] it is a decision, whose answers settle it either way. Otherwise it is not reported.
 // Fewer than minSharers cells raise none.
 
 // minToJudge is the number of values from which on a pattern in them is unlikely to be chance.
@@ -24,6 +24,21 @@ func (o *loader) doubt(f Finding) {
 func (f Finding) asDoubt() Finding {
 	f.Decide, f.IsDoubt, f.isBinding = true, true, true
 	return f
+}
+
+// excuseLabels drops the decisions on a private model's inputs that only name a patient or a centre. Each hospital has its own values
+// there, or no such column, and no answer would mend the model.
+func (o *loader) excuseLabels() {
+	o.report.Findings = slices.DeleteFunc(o.report.Findings, func(f Finding) bool {
+		t := o.byName[f.Variable]
+		if !f.Decide || !o.isPrivateInput(t) {
+			return false
+		}
+
+		isPatients := t.plain != nil && o.sheet.patients != nil && o.sheet.patients.column == t.plain.name
+		return isPatients || recordName.MatchString(wordsOf(t.name)) || patientNumberName.MatchString(PlainName(t.name, "_")) ||
+			t.variable.NamesOnlyCentres(true)
+	})
 }
 
 // confirmedUnit is the entry of confirm in table.toml which says that a column has the dictionary's unit.
@@ -57,25 +72,40 @@ func checkConfirmed(entries []any) error {
 
 // recodeLine returns a variable's line for table.toml with a meaning for some further texts. The file can have only one such line.
 func (m *Mapping) recodeLine(variable string, texts []string, meaning string) string {
+	meanings := map[string]string{}
+	for _, text := range texts {
+		meanings[text] = meaning
+	}
+	return m.recodeLineOf(variable, meanings)
+}
+
+// recodeLineOf is recodeLine for texts with different meanings.
+func (m *Mapping) recodeLineOf(variable string, meanings map[string]string) string {
 	var pairs []string
 	for _, from := range sortedKeys(m.Recode[variable]) {
-		to, _ := plainText(m.Recode[variable][from]) // was checked when it was read
-		pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
+		if _, isReplaced := meanings[from]; !isReplaced {
+			to, _ := plainText(m.Recode[variable][from]) // was checked when it was read
+			pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
+		}
 	}
-	for _, text := range texts {
-		pairs = append(pairs, tomlKey(text)+" = "+tomlText(meaning))
+	for _, from := range sortedKeys(meanings) {
+		pairs = append(pairs, tomlKey(from)+" = "+tomlText(meanings[from]))
 	}
 	return fmt.Sprintf("recode.%s = { %s }", tomlKey(variable), strings.Join(pairs, ", "))
 }
 
 const (
 	places       = `site|cent(re|er)|hospital|hosp|clinic|facility|inst|institution|ward|region|provider|prov|cohort|strat(um|a)`
+	records      = `patient|subject|record|case|stay|encounter`
 	numberSuffix = `_?(id|no|nr|nbr|num|number|code)`
 )
 
 var (
 	numberingName = regexp.MustCompile(`(^|_)(id|code|zip|zipcode|postcode)$|^(` + places + `)$|` +
-		`(` + places + `|patient|subject|record|case|stay|encounter)` + numberSuffix + `$`)
+		`(` + places + `|` + records + `)` + numberSuffix + `$`)
+
+	// patientNumberName is stricter: a case_code or a diagnosis_id may say something about the patient.
+	patientNumberName = regexp.MustCompile(`^(id|(` + records + `|pat|subj|participant|study)_?(id|no|nr|nbr|num|number))$`)
 
 	// centreName matches a header in lower case and without punctuation.
 	centreName = regexp.MustCompile(`^(study|trial)?(site|region|country|cohort|cent(re|er)|hosp(ital)?|clinic|facility|institution|` +

@@ -21,7 +21,7 @@ func (o *loader) doubtLoneLevels() {
 	events := o.mapping.Options.Events
 	outcomes := o.outcomeSources(events)
 	for _, t := range o.targets {
-		if t.variable == nil || t.plain == nil {
+		if t.variable == nil || t.plain == nil || o.isPrivateInput(t) { // the private model gives a gap its own weight
 			continue
 		}
 
@@ -57,8 +57,10 @@ func (o *loader) doubtLoneLevels() {
 		o.doubt(Finding{
 			Variable: t.name,
 			Message:  fmt.Sprintf("%s, and is empty in %s of %s", found, words.Thousands(gaps), words.Count(rows, "row")),
-			Hint: fmt.Sprintf("if empty means %s, write %s in table.toml. If it means unknown, write %s", tomlText(other),
-				o.mapping.recodeLine(t.name, texts, other), o.mapping.recodeLine(t.name, texts, "")),
+			Answers: []Answer{
+				{"empty means " + tomlText(other), o.mapping.recodeLine(t.name, texts, other)},
+				{"it means unknown", o.mapping.recodeLine(t.name, texts, "")},
+			},
 		})
 	}
 }

@@ -15,23 +15,25 @@ var UsualCodes = append([]float64{0, 9.9, 9.99, 77, 88, 99.99, 777, 997, 998, 99
 
 // CodesBeyond returns the [MissingCodes] that lie far outside a range. A tolerant network takes them for gaps, because clipping would make their
 // patients look the most extreme of all. Exported models and stored studies depend on this rule, so it never changes.
-func CodesBeyond(low, high float64) []float64 { return beyond(MissingCodes, low, high) }
+func CodesBeyond(low, high float64) []float64 {
+	return slices.DeleteFunc(slices.Clone(MissingCodes), func(code float64) bool { return !liesBeyond(code, low, high) })
+}
 
 // UsualCodesBeyond is [CodesBeyond] for the [UsualCodes] other than 0, which is as often a real value.
-func UsualCodesBeyond(low, high float64) []float64 { return beyond(UsualCodes[1:], low, high) }
+func UsualCodesBeyond(low, high float64) []float64 {
+	return slices.DeleteFunc(slices.Clone(UsualCodes[1:]), func(code float64) bool { return !liesBeyond(code, low, high) })
+}
 
-func beyond(codes []float64, low, high float64) []float64 {
-	return slices.DeleteFunc(slices.Clone(codes), func(code float64) bool {
-		factor := 1.5
-		if math.Abs(code) < 888 { // an age of 99 is no code, even if the range ends at 60
-			factor = 5
-		}
+func liesBeyond(code, low, high float64) bool {
+	factor := 1.5
+	if math.Abs(code) < 888 { // an age of 99 is no code, even if the range ends at 60
+		factor = 5
+	}
 
-		if code > 0 {
-			return code <= factor*high
-		}
-		return low < 0 && (code > -99 || code >= factor*low)
-	})
+	if code > 0 {
+		return code > factor*high
+	}
+	return low >= 0 || code <= -99 && code < factor*low
 }
 
 // MaxShortCode is the highest code of a scale on which 9 usually means unknown.
