@@ -190,7 +190,7 @@ func TestAModelKeepsItsCommonestFeatures(t *testing.T) {
 
 // nominationsOf returns what a hospital nominates with the secret of a number.
 func nominationsOf(n *PrivateNetwork, rows *table.Table, secret int) map[string][]string {
-	return n.For(1, sha256.Sum256(fmt.Append(nil, secret))).Nominations(rows)
+	return n.questions.Nominations(rows, privacy.Guarantee{Epsilon: 3, Delta: 1e-5}, sha256.Sum256(fmt.Append(nil, secret)))
 }
 
 // TestNominationsCostNoMoreThanTheirShare estimates the noise from how often a text passes with two numbers of patients. One patient then

@@ -59,14 +59,13 @@ func (n *PrivateNetwork) For(member int, secret [32]byte) *PrivateNetwork {
 	return &PrivateNetwork{n.questions, &own}
 }
 
-// Nominations returns, by input, the unlisted texts that the member will show all others, so that they become levels.
-func (n *PrivateNetwork) Nominations(rows *table.Table) map[string][]string {
-	texts := map[string][]string{}
-	for _, one := range n.training.Nominations(n.questions[0].usable(rows)) {
-		input := n.training.Adaptive.Inputs[one.Input].Name
-		texts[input] = append(texts[input], one.Text)
+// Nominations returns, by input, the unlisted texts that a member with a secret shows to all others, so that they become levels. It is nil
+// unless the only question has adaptive = TRUE.
+func (t Together) Nominations(rows *table.Table, g privacy.Guarantee, secret [32]byte) map[string][]string {
+	if !t.IsAdaptive() {
+		return nil
 	}
-	return texts
+	return t[0].network().Nominations(t[0].usable(rows), g, secret)
 }
 
 // NeedsNoise is false for the sum that carries the nominations, which noise would destroy. They have passed a noisy threshold already.

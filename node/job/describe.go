@@ -88,6 +88,9 @@ func (j *Job) About() (all []string) {
 
 func (questions) about(j *Job) []string {
 	all := []string{j.aboutPatients()}
+	if texts := j.DescribeNominations(j.Study); texts != "" {
+		all = append(all, texts)
+	}
 	if wait := j.startWait(); wait > 0 && !j.began && !j.Together {
 		all = append(all, "the training begins once all members have started it, or with a quorum after "+words.ExactDuration(wait))
 	}

@@ -45,7 +45,8 @@ func (q *Questions) Work(p protocol.Party) rounds.Work {
 	rows := q.tables[max(p, 1)-1]
 	switch {
 	case q.Private != nil:
-		return rounds.PrivateNetwork{Network: q.Private, Rows: rows, Helpers: q.Helpers}
+		own := q.Private.For(int(p), rows.Secrets.Draw("nominations", 0))
+		return rounds.PrivateNetwork{Network: own, Rows: rows, Helpers: q.Helpers}
 	case q.Noisy != nil:
 		return rounds.NoisyQuestions{Ask: q.Noisy, Rows: rows, Hospitals: len(q.tables)}
 	}

@@ -25,19 +25,29 @@ type Nominator struct {
 	Secret [32]byte
 }
 
-// Nominations returns the texts that the member publishes: as many of the commonest as its slot has room for.
-func (p *Private) Nominations(usable *table.Table) []adaptive.Nomination {
-	if p.Adaptive == nil || p.Retired != nil || p.Nominator.Member == 0 {
+// Nominations returns the texts that a hospital publishes, by input.
+func (n Network) Nominations(usable *table.Table, g privacy.Guarantee, secret [32]byte) map[string][]string {
+	if n.Adaptive == nil || n.Retired != nil {
 		return nil
 	}
 
+	texts := map[string][]string{}
+	for _, one := range adaptive.ParseNominations(n.fillSlot(usable, g, secret)) {
+		input := n.Adaptive.Inputs[one.Input].Name
+		texts[input] = append(texts[input], one.Text)
+	}
+	return texts
+}
+
+// fillSlot returns the records of as many of a hospital's commonest nominations as there is room for, and then zeros.
+func (n Network) fillSlot(usable *table.Table, g privacy.Guarantee, secret [32]byte) []byte {
 	var slot []byte
-	for _, n := range p.Adaptive.Nominate(usable, p.Mechanism.Charge.Rho, p.Mechanism.Delta, p.Nominator.Secret) {
-		if longer := n.AppendTo(slot); len(longer) <= slotBytes {
+	for _, one := range n.Adaptive.Nominate(usable, privacy.Rho(g.Epsilon, g.Delta), g.Delta, secret) {
+		if longer := one.AppendTo(slot); len(longer) <= slotBytes {
 			slot = longer
 		}
 	}
-	return adaptive.ParseNominations(slot)
+	return append(slot, make([]byte, slotBytes-len(slot))...)
 }
 
 // NeedsNoise reports whether the next sum is any but that of the nominations.
@@ -57,14 +67,12 @@ func (p *Private) nominationsBlock(f adaptive.Fit) block {
 	length := p.Hospitals * slotWords
 
 	words := func(rows *table.Table) []int64 {
-		slot := make([]byte, 0, slotBytes)
-		for _, n := range p.Nominations(rows) {
-			slot = n.AppendTo(slot)
-		}
-
 		all := make([]int64, length)
-		for i := 0; i < len(slot); i += bytesPerWord {
-			all[(p.Nominator.Member-1)*slotWords+i/bytesPerWord] = int64(binary.BigEndian.Uint32(slot[i : i+bytesPerWord]))
+		if own := p.Nominator; own.Member > 0 {
+			slot := p.fillSlot(rows, privacy.Guarantee{Epsilon: p.Mechanism.Epsilon, Delta: p.Mechanism.Delta}, own.Secret)
+			for i := range slotWords {
+				all[(own.Member-1)*slotWords+i] = int64(binary.BigEndian.Uint32(slot[i*bytesPerWord:]))
+			}
 		}
 		return all
 	}
