@@ -44,8 +44,10 @@ func (d *design) asked(names []string) cohort.Asked {
 		Without:   d.without,
 		Levels:    d.demo.Levels,
 		Complete:  study.CompleteKey(d.complete),
+		Rho:       (&study.Privacy{Epsilon: d.epsilon}).Rho(),
 		Split:     d.split,
 		Encoding:  d.encoding,
+		Answers:   d.answers,
 		Seed:      d.seed,
 		Loaded:    d.loaded,
 
@@ -66,7 +68,7 @@ func (d *design) readOutcomeFromTables(ctx context.Context) {
 	}
 	d.loaded = map[string][]byte{}
 	for _, file := range d.tables {
-		if m, err := table.MappingIn(file, d.encoding); err == nil {
+		if m, err := (cohort.Asked{Encoding: d.encoding, Answers: d.answers}).MappingOf(file); err == nil {
 			headers = append(headers, cohort.Headers(ctx, m)...)
 			d.loaded[file] = m.Options.Loaded
 		}

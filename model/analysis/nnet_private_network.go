@@ -12,8 +12,8 @@ import (
 )
 
 // PrivateNetwork trains the network of a study's only question by DP-SGD, or by the sums of adaptive = TRUE. Each hospital adds the noise
-// of [privacy.AddNoise] to every word of every sum. As with [Noisy], the guarantee holds whatever the question selects, so no rule on
-// small groups applies. [Together.Answer] and [Together.Trainings] read its state.
+// of [privacy.AddNoise] to every word of every sum that [PrivateNetwork.NeedsNoise]. As with [Noisy], the guarantee holds whatever the
+// question selects, so no rule on small groups applies. [Together.Answer] and [Together.Trainings] read its state.
 type PrivateNetwork struct {
 	questions Together
 	training  *nnet.Private
@@ -50,6 +50,26 @@ func (t Together) WithSampling(s privacy.Settings, hospitals int) (*PrivateNetwo
 func (n *PrivateNetwork) SetSmallest(hospitals int) {
 	n.training.Spare = max(0, n.training.Hospitals-hospitals)
 }
+
+// For returns the network as one member trains it: the one with a number, from 1. The secret draws its nominations, and must serve no other
+// member or study.
+func (n *PrivateNetwork) For(member int, secret [32]byte) *PrivateNetwork {
+	own := *n.training
+	own.Nominator = nnet.Nominator{Member: member, Secret: secret}
+	return &PrivateNetwork{n.questions, &own}
+}
+
+// Nominations returns, by input, the unlisted texts that a member with a secret shows to all others, so that they become levels. It is nil
+// unless the only question has adaptive = TRUE.
+func (t Together) Nominations(rows *table.Table, g privacy.Guarantee, secret [32]byte) map[string][]string {
+	if !t.IsAdaptive() {
+		return nil
+	}
+	return t[0].network().Nominations(t[0].usable(rows), g, secret)
+}
+
+// NeedsNoise is false for the sum that carries the nominations, which noise would destroy. They have passed a noisy threshold already.
+func (n *PrivateNetwork) NeedsNoise(known Known) bool { return n.training.NeedsNoise(n.state(known)) }
 
 // Questions returns the one question.
 func (n *PrivateNetwork) Questions() Together { return n.questions }

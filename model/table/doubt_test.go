@@ -98,7 +98,6 @@ func TestACodeIsAskedAbout(t *testing.T) {
 		"among the values":  {variable: wide, value: every(10, 999, around(600, 1)), want: "is 999 in 20 rows"},
 		"beside a score":    {variable: wide, value: every(10, 99, from(0, 4)), want: "is 99 in 20 rows"},
 		"-1":                {variable: wide, value: every(5, -1, from(0, 50)), want: "is -1 in 40 rows"},
-		"under privacy":     {variable: wide, options: privateRead, value: every(3, 999, cholesterol), want: "is 999 in 67 rows"},
 		"a converted code":  {variable: wide, mapping: `column.x = "x / 88.4"`, value: every(10, 999, around(80, 0.2)), want: "is 999 in"},
 		"a clipped code":    {variable: "range = [0, 30]", options: tolerantRead, value: every(10, 99.9, around(7, 0.2)), want: "is 99.9 in"},
 		"a further code":    {variable: wide, mapping: "confirm.x = [0]", value: every(10, 999, every(4, 0, cholesterol)), want: "[0, 999]"},
@@ -135,6 +134,12 @@ func TestAnotherUnitIsAskedAbout(t *testing.T) {
 		"mostly outside":    {"range = [0, 30]", tolerantRead, around(45, 0.1), "200 of 200 values lie outside"},
 		"private, in range": {"range = [0, 30]", privateRead, around(45, 0.1), "200 of 200 values lie outside"},
 		"two units":         {"range = [0, 10]", tolerantRead, mixed, "values lie outside"},
+		"pounds":            {unbounded + "89", privateRead, around(176, 0.28), "about 1.9 times"},
+		"kilograms":         {unbounded + "140", privateRead, around(70, 0.28), "times the dictionary's magnitude of 140"},
+		"a rough magnitude": {unbounded + "100", privateRead, around(175, 0.03), ""},
+		"another rough one": {unbounded + "300", privateRead, around(150, 0.03), ""},
+		"heavier patients":  {unbounded + "71", privateRead, around(115, 0.2), ""},
+		"a wide score":      {unbounded + "18", privateRead, around(44, 0.5), ""},
 		"sicker patients":   {unbounded + "1", privateRead, around(3, 0.4), ""},
 		"a skewed marker":   {unbounded + "10", privateRead, around(70, 1.5), ""},
 		"a wide range":      {"range = [0, 40000], step = 0.01", tolerantRead, around(1.6, 0.4), ""},
@@ -150,7 +155,7 @@ func TestAnotherUnitIsAskedAbout(t *testing.T) {
 // The magnitude is outside ε, so it has to be coarse, and must not depend on an outlier.
 func TestAPrivateDraftStatesACoarseMagnitude(t *testing.T) {
 	for median, want := range map[float64]float64{0.04: 0.03, 0.7: 1, 1.5: 1, 4.2: 3, 61: 100, 139: 100, 250: 300} {
-		m := fileWith(t, "ward.csv", tableOf(every(200, 1e6, around(median, 0.1))))
+		m := fileWith(t, "ward.csv", tableOf(every(200, 1e6, around(median, 0.6))))
 		m.Options = Options{WithoutRanges: true, ListsCodes: true}
 		draft, err := Describe(t.Context(), m, nil)
 		require.NoError(t, err)
@@ -160,6 +165,21 @@ func TestAPrivateDraftStatesACoarseMagnitude(t *testing.T) {
 		if v := d.Find("x"); v.Magnitude != want || v.Range != NoRange {
 			t.Errorf("the median %v gives %+v, want the magnitude %v and no range", median, v, want)
 		}
+	}
+}
+
+// A rough magnitude, as earlier drafts have, must not pass for a fine one.
+func TestANarrowMeasurementHasTenMagnitudesToADecade(t *testing.T) {
+	seen := map[float64]bool{}
+	for median := 10.0; median < 100; median++ {
+		m := bulk{0.8 * median, median, 1.2 * median}.magnitude()
+		seen[m] = true
+		if !isFine(m) || !(max(m/median, median/m) < 1.15) {
+			t.Errorf("the median %v has the magnitude %v", median, m)
+		}
+	}
+	if len(seen) != 10 || isFine(0.03) || isFine(100) {
+		t.Errorf("got the magnitudes %v", seen)
 	}
 }
 
@@ -176,18 +196,15 @@ func TestASkewedMarkerGetsNoMagnitude(t *testing.T) {
 
 func TestFrequentUnknownTextsAreAskedAbout(t *testing.T) {
 	const stages = "[variable]\nx = { levels = ['I', 'II', 'III'] }"
-	private := "missing = " + tomlList(FixedMissing) + "\n" + stages
 
 	for name, c := range map[string]struct{ dictionary, cells, want string }{
-		"a further stage":      {stages, "I|II|III|IV", `recode.x = { IV = "…" }`},
-		"in a private study":   {private, "I|II|III|IV", `recode.x = { IV = "…" }`},
-		"another language":     {"[variable]\nx = { levels = ['female', 'male', 'other'] }", "nő|férfi", "férfi"},
-		"none":                 {stages, "I|II|III|none", "none"},
-		"texts among numbers":  {"[variable]\nx = { range = [0, 10] }", "1|2|3|negative", "negative"},
-		"a grade beside 9":     {"[variable]\nx = { levels = ['0', '1', '2', '9'] }", strings.Repeat("0|1|2|", 6) + "3", `3 = "…"`},
-		"stray cells":          {stages, strings.Repeat("I|II|III|", 15) + "IV", ""},
-		"rare at the proposer": {private, strings.Repeat("I|II|III|", 4) + "IV|V|VI", ""},
-		"unknown":              {stages, "I|II|unknown", ""},
+		"a further stage":     {stages, "I|II|III|IV", `recode.x = { IV = "…" }`},
+		"another language":    {"[variable]\nx = { levels = ['female', 'male', 'other'] }", "nő|férfi", "férfi"},
+		"none":                {stages, "I|II|III|none", "none"},
+		"texts among numbers": {"[variable]\nx = { range = [0, 10] }", "1|2|3|negative", "negative"},
+		"a grade beside 9":    {"[variable]\nx = { levels = ['0', '1', '2', '9'] }", strings.Repeat("0|1|2|", 6) + "3", `3 = "…"`},
+		"stray cells":         {stages, strings.Repeat("I|II|III|", 15) + "IV", ""},
+		"unknown":             {stages, "I|II|unknown", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rows := invent("age,x", 200, func(row int) string { return "50," + inTurn(c.cells)(row) })

@@ -145,7 +145,7 @@ func (s *sheet) declaredColumns(m *Mapping, d *Dictionary) (columns []int) {
 		if !v.Identifier {
 			continue
 		}
-		if header, isMapped := m.Column[v.Name]; isMapped {
+		if header, isMapped := m.KeyedBy(d).Column[v.Name]; isMapped {
 			columns = append(columns, s.columnsWhere(func(name string) bool { return name != "" && name == strings.TrimSpace(header) })...)
 		} else if match := PairHeadings([]SoughtVariable{v.sought()}, s.names, Unqualified)[0]; !match.IsAmbiguous {
 			columns = append(columns, match.Columns...)
@@ -389,8 +389,7 @@ func (o *loader) reportGuess() {
 	if p := o.sheet.declined; p != nil {
 		f := Finding{
 			Message: fmt.Sprintf("the column %s looks like a patient's number, and some of its values repeat", tomlText(p.column)),
-			Hint: fmt.Sprintf(`if it is one, write patient = %s in table.toml, and row = "all", "first" or "last" for the rows that count. `+
-				`Otherwise write patient = "none"`, tomlText(p.column)),
+			Answers: []Answer{setting("it is one", "patient", p.column), setting("it is not", "patient", "none")},
 		}
 		if isKeyName(p.column) {
 			o.doubt(f)

@@ -100,6 +100,7 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	if shown.State == proposal.Finished { // its snapshot may have been removed since
 		why = nil
 	}
+	shown.Questions = questionsIn(why)
 	for _, reason := range job.Reasons(why) {
 		shown.Reasons = append(shown.Reasons, reason.Error())
 		if errors.As(reason, new(*budget.SpentError)) {
@@ -154,6 +155,7 @@ func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
 	both("Patients", patients)
 	either(Line{"Table", joinLines(from.Table, from.Replaced, from.Stale)},
 		Line{"Table", joinLines(tableDetails.ReplaceAllString(from.Table, ""), from.Replaced, from.Stale)})
+	both("New answers", j.DescribeNominations(shown.Spec))
 	both("Your folder", joinLines(from.Folder...))
 	both("Archives", from.Archives)
 	both("Limits", joinLines(j.Limits()...))

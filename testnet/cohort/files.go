@@ -31,10 +31,13 @@ type Asked struct {
 	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
 	KeepsNames bool // a draft's variables are not renamed as the questions call them
 
+	Rho float64 // as in [table.Options]
+
 	// Rules are zero for a new study. With any others the tables raise no doubts: the run was saved, or its nodes ask for themselves.
 	Rules table.Rules
 
-	Encoding string            // of the tables, if the command names one
+	Encoding string // of the tables, if the command names one
+	Answers  Answers
 	Loaded   map[string][]byte // by file, as in [table.Options]
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
@@ -225,11 +228,12 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	c := &Cohort{}
 	options := asked.draftOptions()
 	options.Tolerance = outcome.ToleranceOf(asked.Questions, outcome.Selection{Population: asked.Population, Complete: asked.Complete})
+	options.Rho = asked.Rho
 	options.Rules = asked.Rules
 	options.AsksDoubts = asked.Rules == 0
 	_, clusters := clustersOf(asked.Questions)
 	for _, file := range files {
-		m, err := table.MappingIn(file, asked.Encoding)
+		m, err := asked.MappingOf(file)
 		if err != nil {
 			return nil, nil, err
 		}
