@@ -205,18 +205,16 @@ func (t *target) describeOtherScale(sizes []float64) string {
 	return ""
 }
 
-var (
-	ageWord    = regexp.MustCompile(`(^|_)(age|alter)(_|\d|$)`)
-	weightWord = regexp.MustCompile(`weight|gewicht|poids|(^|_)(peso|wt|wgt)(_|\d|$)`)
-)
+// weightName matches a header in lower case, with blanks between its words.
+var weightName = regexp.MustCompile(`weight|gewicht|poids|(^| )(peso|wt|wgt)( |\d|$)`)
 
 // maxFineMedianRatio returns how far an honest median may be from a fine magnitude. Pounds are over 1.9 times a magnitude in
 // kilograms if the patients are alike, so a weight needs a margin for patients who are not.
 func (v *Variable) maxFineMedianRatio() float64 {
-	switch name := strings.Join(headingWords(v.Name), "_"); {
-	case ageWord.MatchString(name): // wards differ severalfold, and the next unit is the month
+	switch name := strings.Join(headingWords(v.Name), " "); {
+	case ageName.MatchString(name): // wards differ severalfold, and the next unit is the month
 		return maxMedianRatio
-	case weightWord.MatchString(name):
+	case weightName.MatchString(name):
 		return 1.6
 	}
 	return 1.9

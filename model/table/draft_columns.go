@@ -42,7 +42,7 @@ func (d *drafter) findCandidates() error {
 func (d *drafter) usableColumns(table int) (columns []draftedColumn, err error) {
 	s := d.sheets[table]
 	m := d.mappings[table]
-	profiles, err := s.profiles(m)
+	profiles, err := d.profilers[table].profiles()
 	if err != nil {
 		return nil, err
 	}

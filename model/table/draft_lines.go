@@ -13,7 +13,7 @@ import (
 
 // followColumnLines replaces those columns of a table that its table.toml computes, takes from another column, or does without.
 func (d *drafter) followColumnLines(table int, columns []draftedColumn) ([]draftedColumn, error) {
-	s := d.sheets[table]
+	s := d.profilers[table]
 	m := d.mappings[table]
 	for _, key := range sortedKeys(m.Column) {
 		at := columnCalled(key, columns)
@@ -28,15 +28,15 @@ func (d *drafter) followColumnLines(table int, columns []draftedColumn) ([]draft
 		}
 
 		h := ParseHeading(key)
-		own := draftedColumn{s.newProfile(m, key), h.Text, SoughtVariable{Name: h.Name, Label: h.Label, Unit: h.Unit}}
+		own := draftedColumn{s.begin(key), h.Text, SoughtVariable{Name: h.Name, Label: h.Label, Unit: h.Unit}}
 		if at >= 0 {
-			own = draftedColumn{s.newProfile(m, columns[at].name), columns[at].header, columns[at].sought}
+			own = draftedColumn{s.begin(columns[at].name), columns[at].header, columns[at].sought}
 		} else if !own.isNamed && len(d.sheets) == 1 { // the line may be meant for another dictionary
 			continue
 		}
 
 		own.key = key
-		sources, err := s.addResults(own.profile, m)
+		sources, err := s.addResults(own.profile)
 		switch {
 		case err != nil:
 			return nil, err
@@ -69,12 +69,12 @@ func columnCalled(key string, columns []draftedColumn) int {
 }
 
 // addResults adds the results of a profile's line in table.toml. It returns the columns that the line reads, or nil if it has no results.
-func (s *sheet) addResults(p *profile, m *Mapping) (sources []string, err error) {
+func (s profiler) addResults(p *profile) (sources []string, err error) {
 	p.isComputed = true
-	if m.Column[p.key] == "" {
+	if s.mapping.Column[p.key] == "" {
 		return nil, nil
 	}
-	o, err := s.load(m, &Dictionary{Variables: []Variable{{Name: p.key}}, Missing: FixedMissing}, true)
+	o, err := s.load(s.mapping, &Dictionary{Variables: []Variable{{Name: p.key}}, Missing: FixedMissing}, true)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +160,7 @@ func (d *drafter) profilesAsRead(c *candidate, name string) ([]*profile, error) 
 func (d *drafter) recodedProfiles(c *candidate, name string) (profiles []*profile, err error) {
 	for i, p := range c.in {
 		if recoding := d.mappings[i].Recode[name]; len(recoding) > 0 && !p.isComputed {
-			if p, err = d.sheets[i].recodedProfile(p, d.mappings[i], recoding); err != nil {
+			if p, err = d.profilers[i].recodedProfile(p, recoding); err != nil {
 				return nil, err
 			}
 		}
@@ -170,7 +170,7 @@ func (d *drafter) recodedProfiles(c *candidate, name string) (profiles []*profil
 }
 
 // recodedProfile describes a column again, with the meanings in place of the recoded cells.
-func (s *sheet) recodedProfile(written *profile, m *Mapping, recoding map[string]any) (*profile, error) {
+func (s profiler) recodedProfile(written *profile, recoding map[string]any) (*profile, error) {
 	var meanings []string
 	var known rules
 	for _, from := range sortedKeys(recoding) {
@@ -179,8 +179,9 @@ func (s *sheet) recodedProfile(written *profile, m *Mapping, recoding map[string
 		meanings = append(meanings, to)
 	}
 
-	p := s.newProfile(m, written.name)
-	p.classes, p.identifies, p.isRowNumber, p.isPatientNumber = written.classes, written.identifies, written.isRowNumber, written.isPatientNumber
+	p := s.begin(written.name)
+	p.classes, p.identifies = written.classes, written.identifies
+	p.isRowNumber, p.isPatientNumber = written.isRowNumber, written.isPatientNumber
 	err := s.byColumn([]int{written.at}, func(_, _ int, lines []int, cells [][]byte) {
 		for j, cell := range cells {
 			isStored := s.isStored(lines[j], written.at)
@@ -190,6 +191,6 @@ func (s *sheet) recodedProfile(written *profile, m *Mapping, recoding map[string
 			p.add(cell, isStored, s.patientAt(p, lines[j]))
 		}
 	}, nil)
-	s.settleLists(&p.cellFormats, m)
+	s.settleLists(&p.cellFormats, s.mapping)
 	return p, err
 }

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+
+	"consilium/internal/base/words"
 )
 
 // This file lets a draft list one level for the words of a flag that mean the same, such as F and W.
@@ -13,12 +15,13 @@ var flagMeanings = [][2]string{{"no", "yes"}, {"female", "male"}, {"alive", "dea
 
 // recodeSynonyms recodes the synonyms in a variable's columns as one word, and reports whether there were any. Only the private method reads
 // synonyms by itself. For any other, a person decides about those within one table, or at a node.
-func (d *drafter) recodeSynonyms(c *candidate, name string, profiles []*profile) (found bool) {
+func (d *drafter) recodeSynonyms(c *candidate, name string, profiles []*profile) bool {
 	isPrivate := d.isPrivateInput(c)
 	if !isPrivate && len(profiles) < 2 || slices.ContainsFunc(profiles, func(p *profile) bool { return p.declared || p.cluster }) {
 		return false
 	}
 
+	var readings []string
 	for _, synonyms := range groupSynonyms(profiles) {
 		isBeside := func(p *profile) bool { return len(p.wordsAmong(synonyms)) > 1 }
 		if !isPrivate && slices.ContainsFunc(profiles, isBeside) {
@@ -29,12 +32,16 @@ func (d *drafter) recodeSynonyms(c *candidate, name string, profiles []*profile)
 			for _, text := range synonyms[1:] {
 				if _, has := c.in[i].texts[text]; has && !strings.EqualFold(text, synonyms[0]) && m.Recode[name][text] == nil {
 					m.addRecoding(name, text, synonyms[0])
-					found = true
+					readings = words.Add(readings, tomlText(text)+" as "+tomlText(synonyms[0]))
 				}
 			}
 		}
 	}
-	return found
+
+	if readings != nil {
+		d.notes[name] = "is read with " + words.And(readings)
+	}
+	return readings != nil
 }
 
 // groupSynonyms returns the texts for each of a flag's two meanings, or nil if the columns hold anything else: W is also white and west.

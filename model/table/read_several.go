@@ -64,4 +64,5 @@ func (d *drafter) add(s *sheet, m *Mapping) {
 	d.options = m.Options
 	d.sheets = append(d.sheets, s)
 	d.mappings = append(d.mappings, own)
+	d.profilers = append(d.profilers, newProfiler(s, own))
 }
