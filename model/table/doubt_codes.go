@@ -13,8 +13,7 @@ import (
 // network may take them for the most extreme values.
 
 // codeLike has the numbers that exports use as such codes. A heap of any other number, such as 365 days of follow-up, is usually real.
-var codeLike = asSet(append([]float64{0, 9.9, 9.99, 77, 88, 99.99, 777, 997, 998, 999.99, 7777, 8888, 9998, 9999.9, 88888, 9999999,
-	-77, -88, -99.9, -888, -999.9, -99999}, MissingCodes...))
+var codeLike = asSet(UsualCodes)
 
 // doubtNumbers asks about a computed target's codes and its unit. values has its numbers before any rounding or replacement.
 func (o *loader) doubtNumbers(t *target, values []float64) {
@@ -58,8 +57,10 @@ func (o *loader) doubtOneOrTwo(t *target, values []float64) {
 		o.doubt(Finding{
 			Variable: t.name,
 			Message:  "is 1 or 2, but 0 or 1 in another table, so this table may have another coding",
-			Hint: fmt.Sprintf("say in table.toml what they mean: %s. If they are counts, write %s",
-				o.mapping.recodeLine(t.name, []string{"1", "2"}, "…"), o.mapping.confirmLine(t.name, "2")),
+			Answers: []Answer{
+				{"they are other codes", o.mapping.recodeLine(t.name, []string{"1", "2"}, "…")},
+				{"they are counts", o.mapping.confirmLine(t.name, "2")},
+			},
 		})
 	}
 }
@@ -84,7 +85,7 @@ func (o *loader) doubtCodes(t *target, values []float64) {
 	for _, code := range sortedKeys(rows) {
 		text := plainNumber(code + 0) // which turns −0 into 0
 		h := heap{value: code, rows: rows[code], all: len(values), others: others}
-		if h.isCode(t.variable) && !slices.Contains(o.mapping.confirmed(t.name), text) {
+		if o.isDoubtful(t, h) && !slices.Contains(o.mapping.confirmed(t.name), text) {
 			codes = append(codes, text)
 			counts = append(counts, text+" in "+words.Count(h.rows, "row"))
 		}
@@ -93,10 +94,20 @@ func (o *loader) doubtCodes(t *target, values []float64) {
 		o.doubt(Finding{
 			Variable: t.name,
 			Message:  fmt.Sprintf("is %s, which looks like a code", words.And(counts)),
-			Hint: fmt.Sprintf(`if that means "not measured", write %s in table.toml. If it is a real value, write %s`,
-				o.mapping.recodeLine(t.name, codes, ""), o.mapping.confirmLine(t.name, codes...)),
+			Answers: []Answer{
+				{`that means "not measured"`, o.mapping.recodeLine(t.name, codes, "")},
+				{"it is a real value", o.mapping.confirmLine(t.name, codes...)},
+			},
 		})
 	}
+}
+
+// isDoubtful reports whether a heap in a target may be a code that would spoil the result.
+func (o *loader) isDoubtful(t *target, h heap) bool {
+	if o.isPrivateInput(t) {
+		return h.needsIndicator(t.variable) && !o.isSureOfIndicator(h)
+	}
+	return h.isCode(t.variable)
 }
 
 // heap is a number of codeLike in a column.
@@ -226,8 +237,10 @@ func (o *loader) doubtLabel(t *target) {
 		}
 
 		hint := `if that means "unknown", remove these rows from the table`
+		var answers []Answer
 		if patients[code].enough() {
-			hint += ". If it is a real value, write " + o.mapping.confirmLine(t.name, text) + " in table.toml"
+			answers = []Answer{{"it is a real value", o.mapping.confirmLine(t.name, text)}}
+			hint += "; " + describeAnswers(answers)
 		} else {
 			text = "one of -9, -99 and -999"
 		}
@@ -235,6 +248,7 @@ func (o *loader) doubtLabel(t *target) {
 			Variable: t.name,
 			Message:  fmt.Sprintf("is %s in %s, which the label's rule takes for a known outcome", text, words.Count(rows[code], "row")),
 			Hint:     hint,
+			Answers:  answers,
 		})
 	}
 }

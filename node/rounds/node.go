@@ -59,9 +59,14 @@ func (w drivenWork) Update(a driver.Attempt) (protocol.Vector, error) {
 	return w.Work.Update(a.State)
 }
 
+// setApplier is a Work whose next state depends on the hospitals in a sum.
+type setApplier interface {
+	ApplyOver(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error)
+}
+
 func (w drivenWork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
-	if q, asks := w.Work.(Questions); asks {
-		return q.ApplyOver(state, sum, included)
+	if work, needsSet := w.Work.(setApplier); needsSet {
+		return work.ApplyOver(state, sum, included)
 	}
 	return w.Work.Apply(state, sum)
 }

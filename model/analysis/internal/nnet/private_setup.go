@@ -70,7 +70,7 @@ func (p *Private) setupBlock() block {
 			p.setup.Add(sum, mean)
 		}
 	}
-	return block{p.setup, add, p.takeSetup}
+	return block{scale: p.setup, add: add, apply: p.takeSetup}
 }
 
 // Where noise hides a column, its scale shrinks towards these priors for u. They are those of tasks with differential privacy.
@@ -88,7 +88,7 @@ const minSignal = 3
 func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) engine.State {
 	patients := p.setup.Count(words[0], hospitals)
 	noise := p.setup.Noise(hospitals)
-	state = state.With(engine.KeyRows, patients).With(engine.KeyStrata, float64(hospitals))
+	state = state.With(engine.KeyRows, patients).With(engine.KeyStrata, float64(hospitals-p.Helping))
 	if patients < minSignal*noise {
 		return state.With(fit.KeyMoments, patients).With(keyHidden, 1)
 	}
