@@ -52,6 +52,14 @@ func areFewWhole(sizes []float64, most int) bool {
 	return len(distinct) <= most && !slices.ContainsFunc(distinct, func(x float64) bool { return x != math.Trunc(x) })
 }
 
+// areSerial reports whether sorted sizes number rows or patients: they are whole and all different, although they lie close together.
+func areSerial(sizes []float64) bool {
+	n := len(sizes)
+	low, high := sizes[0], sizes[n-1]
+	isClose := high-low < float64(3*n) || high < 1.1*low
+	return isClose && areFewWhole(sizes, n) && !areFewWhole(sizes, n-1)
+}
+
 // bulk has the first, fifth and ninth decile of a number's sizes.
 type bulk struct{ low, median, high float64 }
 
@@ -103,7 +111,7 @@ func (d *drafter) draftMagnitude(v *Variable, opened []*loader) {
 }
 
 // tellingBulk returns the bulk of a column's measurements, or zeros if it says little about other hospitals: the column is absent, few
-// patients have a value, or the values are codes, constant or skewed.
+// patients have a value, or the values are codes, serial numbers, constant or skewed.
 func (o *loader) tellingBulk(values []float64) bulk {
 	if !isNotable(len(values)-CountValues(values, math.IsNaN), len(values)) {
 		return bulk{}
@@ -116,7 +124,7 @@ func (o *loader) tellingBulk(values []float64) bulk {
 		}
 	}
 	sizes := sizesOf(values)
-	if len(patients) < minPrivateSharers || areFewWhole(sizes, maxNumberedCodes) {
+	if len(patients) < minPrivateSharers || areFewWhole(sizes, maxNumberedCodes) || areSerial(sizes) {
 		return bulk{}
 	}
 

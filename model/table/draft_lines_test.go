@@ -101,6 +101,13 @@ func TestNoUnitIsAskedOfANumberingOrAnAge(t *testing.T) {
 	}
 }
 
+func TestShuffledSerialNumbersGetNoMagnitude(t *testing.T) {
+	d, _ := draftPrivately(t, wardWith(t, "x", func(row int) string { return fmt.Sprint(2000 + row*7%400) }))
+	if got := d.Find("x").Magnitude; got != 0 {
+		t.Errorf("got the magnitude %v", got)
+	}
+}
+
 func TestAProposersLinesShapeItsDraft(t *testing.T) {
 	pounds := measured(t, "Body Weight", 172)
 	for _, c := range []struct {
