@@ -98,7 +98,7 @@ func TestAQuestionComparesItsTables(t *testing.T) {
 	}
 	for _, c := range []struct{ third, question, answer, want string }{
 		{export(100, 1.3, 0), "lm(weight ~ smoker)", "", "<nil>"},
-		{export(100, 2.2, 0), "lm(weight ~ smoker)", "", "2.2 times those of the other tables"},
+		{export(100, 2.2, 0), "lm(weight ~ smoker)", "", "2.4 times the dictionary's magnitude of 71"},
 		{export(100, 2.2, 0), "lm(weight ~ smoker)", "confirm.weight = ['unit']", "<nil>"},
 		{export(100, 1, 1), "lm(weight ~ smoker)", "", "another coding"},
 		{export(100, 1, 1), "lm(weight ~ smoker)", "recode.smoker = { 1 = '0', 2 = '1' }", "<nil>"},
