@@ -177,7 +177,9 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 		case isCompared && !got.isGap() && !want.isGap() && e.IsEvent(got.number) == e.IsEvent(want.number):
 		case fate == table.Nearest && isBeyond && !isCompared && (!isSuspect || c.Doubt != ""):
 			e.excuse("a number beyond the range is replaced")
-		case fate == table.Unknown && v.Levels != nil && !isListed && (!isSuspect || e.has("--privacy") && e.isRareAt(c, patient, patients)):
+		case fate == table.Unknown && v.Levels != nil && !isListed && e.has("--privacy"):
+			e.excuse("the private method finds the unlisted levels itself")
+		case fate == table.Unknown && v.Levels != nil && !isListed && !isSuspect:
 			e.excuse("a rare unlisted level is a gap")
 		case got.isGap() && isBeyond && slices.Contains(table.MissingCodes, want.number):
 			e.excuse("a number beyond the range is taken for a missing code")
@@ -186,11 +188,6 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 		}
 	}
 	return nil
-}
-
-// isRareAt reports whether fewer than 20 of some patients share the level of one.
-func (e *episode) isRareAt(c *drawn.Column, patient int, patients []int) bool {
-	return len(slices.DeleteFunc(slices.Clone(patients), func(other int) bool { return c.Values[other] != c.Values[patient] })) < 20
 }
 
 // hasRareLevel reports whether fewer than 20 of the proposer's patients have one of a column's levels.

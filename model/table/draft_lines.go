@@ -56,7 +56,7 @@ func (d *drafter) followColumnLines(table int, columns []draftedColumn) ([]draft
 	return columns, nil
 }
 
-// columnCalled returns the index of the column whose header a key spells, among those that no line uses yet. It returns −1 if there is none.
+// columnCalled returns the index of the column whose header a key spells, among those that no line uses yet, or else −1.
 func columnCalled(key string, columns []draftedColumn) int {
 	for _, spell := range []func(string) string{strings.TrimSpace, plainKey, VariableName} {
 		name := plainKey(key)
