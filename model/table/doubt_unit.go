@@ -52,6 +52,14 @@ func areFewWhole(sizes []float64, most int) bool {
 	return len(distinct) <= most && !slices.ContainsFunc(distinct, func(x float64) bool { return x != math.Trunc(x) })
 }
 
+// areSerial reports whether sorted sizes number rows or patients: they are whole and all different, although they lie close together.
+func areSerial(sizes []float64) bool {
+	n := len(sizes)
+	low, high := sizes[0], sizes[n-1]
+	isClose := high-low < float64(3*n) || high < 1.1*low
+	return isClose && areFewWhole(sizes, n) && !areFewWhole(sizes, n-1)
+}
+
 // bulk has the first, fifth and ninth decile of a number's sizes.
 type bulk struct{ low, median, high float64 }
 
@@ -103,7 +111,7 @@ func (d *drafter) draftMagnitude(v *Variable, opened []*loader) {
 }
 
 // tellingBulk returns the bulk of a column's measurements, or zeros if it says little about other hospitals: the column is absent, few
-// patients have a value, or the values are codes, constant or skewed.
+// patients have a value, or the values are codes, serial numbers, constant or skewed.
 func (o *loader) tellingBulk(values []float64) bulk {
 	if !isNotable(len(values)-CountValues(values, math.IsNaN), len(values)) {
 		return bulk{}
@@ -116,7 +124,7 @@ func (o *loader) tellingBulk(values []float64) bulk {
 		}
 	}
 	sizes := sizesOf(values)
-	if len(patients) < minPrivateSharers || areFewWhole(sizes, maxNumberedCodes) {
+	if len(patients) < minPrivateSharers || areFewWhole(sizes, maxNumberedCodes) || areSerial(sizes) {
 		return bulk{}
 	}
 
@@ -205,18 +213,16 @@ func (t *target) describeOtherScale(sizes []float64) string {
 	return ""
 }
 
-var (
-	ageWord    = regexp.MustCompile(`(^|_)(age|alter)(_|\d|$)`)
-	weightWord = regexp.MustCompile(`weight|gewicht|poids|(^|_)(peso|wt|wgt)(_|\d|$)`)
-)
+// weightName matches a header in lower case, with blanks between its words.
+var weightName = regexp.MustCompile(`weight|gewicht|poids|(^| )(peso|wt|wgt)( |\d|$)`)
 
 // maxFineMedianRatio returns how far an honest median may be from a fine magnitude. Pounds are over 1.9 times a magnitude in
 // kilograms if the patients are alike, so a weight needs a margin for patients who are not.
 func (v *Variable) maxFineMedianRatio() float64 {
-	switch name := strings.Join(headingWords(v.Name), "_"); {
-	case ageWord.MatchString(name): // wards differ severalfold, and the next unit is the month
+	switch name := strings.Join(headingWords(v.Name), " "); {
+	case ageName.MatchString(name): // wards differ severalfold, and the next unit is the month
 		return maxMedianRatio
-	case weightWord.MatchString(name):
+	case weightName.MatchString(name):
 		return 1.6
 	}
 	return 1.9
