@@ -76,11 +76,11 @@ func (m *Mapping) recodeLine(variable string, texts []string, meaning string) st
 	for _, text := range texts {
 		meanings[text] = meaning
 	}
-	return m.recodeLineOf(variable, meanings)
+	return m.recodeLineOf(variable, texts, meanings)
 }
 
 // recodeLineOf is recodeLine for texts with different meanings.
-func (m *Mapping) recodeLineOf(variable string, meanings map[string]string) string {
+func (m *Mapping) recodeLineOf(variable string, texts []string, meanings map[string]string) string {
 	var pairs []string
 	for _, from := range sortedKeys(m.Recode[variable]) {
 		if _, isReplaced := meanings[from]; !isReplaced {
@@ -88,7 +88,7 @@ func (m *Mapping) recodeLineOf(variable string, meanings map[string]string) stri
 			pairs = append(pairs, tomlKey(from)+" = "+tomlText(to))
 		}
 	}
-	for _, from := range sortedKeys(meanings) {
+	for _, from := range texts {
 		pairs = append(pairs, tomlKey(from)+" = "+tomlText(meanings[from]))
 	}
 	return fmt.Sprintf("recode.%s = { %s }", tomlKey(variable), strings.Join(pairs, ", "))

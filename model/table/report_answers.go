@@ -121,7 +121,7 @@ func (o *loader) answersOf(f *Finding) []Answer {
 		return answers
 	case len(p.limits) > 0:
 		return []Answer{
-			{"these numbers stand for them", o.mapping.recodeLineOf(f.Variable, p.limits)},
+			{"these numbers stand for them", o.mapping.recodeLineOf(f.Variable, sortedKeys(p.limits), p.limits)},
 			{"other numbers do", o.mapping.recodeLine(f.Variable, sortedKeys(p.limits), "…")},
 		}
 	case len(p.recode)+len(p.missing) > 0:
@@ -129,7 +129,7 @@ func (o *loader) answersOf(f *Finding) []Answer {
 		for _, text := range p.missing {
 			meanings[text] = ""
 		}
-		return []Answer{{`these are their meanings, with "" for missing`, o.mapping.recodeLineOf(f.Variable, meanings)}}
+		return []Answer{{`these are their meanings, with "" for missing`, o.mapping.recodeLineOf(f.Variable, sortedKeys(meanings), meanings)}}
 	}
 	return nil
 }

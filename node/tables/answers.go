@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"syscall"
 
 	"github.com/BurntSushi/toml"
 
@@ -56,7 +57,10 @@ func Answer(ctx context.Context, home string, lines []string, read func(*table.M
 	}
 
 	// The file comes first: after a crash between the two, the question returns, and the same answer completes the work.
-	if err := own.add(lines); err != nil {
+	switch err := own.add(lines); {
+	case !own.isCreated && (errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS)): // an administrator keeps that file
+		own = mappingFile{}
+	case err != nil:
 		return Answered{}, err
 	}
 	if err := t.replaceBy(e); err != nil {
@@ -184,13 +188,15 @@ func (t Table) ownMapping(how []byte) (mappingFile, error) {
 		f.isCreated = true
 		f.text, err = t.sourceLine()
 		return f, err
-	case isAbsent, t.Cut.Mapping == "": // the file is gone, or was not meant for these rows
+	case isAbsent, errors.Is(err, fs.ErrPermission), t.Cut.Mapping == "": // the file is out of reach, or was not meant for these rows
 		return mappingFile{}, nil
 	case err != nil:
 		return f, err
 	}
 	f.mode = info.Mode().Perm()
-	f.text, err = os.ReadFile(f.path)
+	if f.text, err = os.ReadFile(f.path); errors.Is(err, fs.ErrPermission) {
+		return mappingFile{}, nil
+	}
 	return f, err
 }
 

@@ -40,7 +40,7 @@ func (f *Flags) TakeAnswers(ctx context.Context, a *cli.App, files map[string][]
 	case done.File != "":
 		a.Progressf("The answer is in %s, and holds for the imported rows and for later exports.", done.File)
 	case done.IsNew:
-		a.Progressf("The answer holds for the imported rows. They have no table.toml that could keep it, so a later export may ask again.")
+		a.Progressf("The answer holds for the imported rows. No table.toml could be given it, so a later export may ask again.")
 	}
 	return nil
 }
