@@ -226,7 +226,7 @@ func (d *design) checkFile() error {
 
 // firstKeyFlag returns a given flag that only describes a study, or "". A testnet's scheme also decides on its Paillier key.
 func (d *design) firstKeyFlag() string {
-	others := []string{"study", "exact"}
+	others := []string{"study", "exact", cli.AnswerFlag}
 	if d.command == upCommand {
 		others = append(others, "hospitals", "split", "seed", "tolerate-dropouts", "scheme", "hybrid", "model")
 	}

@@ -34,7 +34,7 @@ func parseDesign(t *testing.T, command studyCommand, line string) (d *design, wa
 func effectOf(t *testing.T, d *design) string {
 	s, err := d.study()
 	require.NoError(t, err)
-	all := []any{d.kind, s, d.inputs, d.without, d.programCommand, d.frozen.IsLocal, d.seed, d.exact}
+	all := []any{d.kind, s, d.inputs, d.without, d.programCommand, d.frozen.IsLocal, d.seed, d.exact, d.answers}
 
 	switch d.command {
 	case proposeCommand:

@@ -3,6 +3,7 @@ package table
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
@@ -67,9 +68,7 @@ func CheckAnswer(line string) error {
 func (m *Mapping) Answered(lines ...string) (*Mapping, error) {
 	own := m.clone()
 	own.Confirm = map[string][]any{}
-	for name, entries := range m.Confirm {
-		own.Confirm[name] = entries
-	}
+	maps.Copy(own.Confirm, m.Confirm)
 
 	for _, line := range lines {
 		if err := CheckAnswer(line); err != nil {

@@ -67,7 +67,7 @@ func TestFindings(t *testing.T) {
 		"a table cut off": {number, "", "x,y,z\n1,2,3\n3,4", "decide     the table ends within a row: is the file complete?"},
 		"an empty row":    {number, "", "x,y\n1,2\n,\n4,5", "noted      1 row without any value left out, between others"},
 		"days or months": {"x = { range = [2000-01-01, 2030-01-01] }", "", "x\n05/07/2024",
-			"does the day or the month come first?: dates = \"dd/mm/yyyy\""},
+			"does the day or the month come first?: if the day does, write dates = \"dd/mm/yyyy\""},
 		"a mapped typo": {number, "column.x = 'Atler'", "Alter\n1",
 			`decide   x  column.x = "Atler": the table has no such column; did you mean Alter?`},
 		"a strange name": {number, "column.y = 'x'", "x\n1", "noted    y  in table.toml is not a variable of this dictionary"},

@@ -146,7 +146,7 @@ func (p Place) Refuse(study string, why error) error {
 	if why == nil {
 		return nil
 	}
-	if misfit, is := errors.AsType[*MisfitError](why); is && misfit.Questions == nil { // else a command takes the answers
+	if _, misfits := errors.AsType[*MisfitError](why); misfits {
 		why = fmt.Errorf("%w\n`hospital-node data describe --study %s` drafts how to read the table for it. An edit of the table or of its "+
 			"table.toml counts once `hospital-node data add FILE` has imported it. If the values are "+
 			"right, the proposer has to widen the dictionary, or leave the variable out", why, study)
