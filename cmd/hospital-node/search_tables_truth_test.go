@@ -181,6 +181,8 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 			e.excuse("a rare unlisted level is a gap")
 		case got.isGap() && isBeyond && slices.Contains(table.MissingCodes, want.number):
 			e.excuse("a number beyond the range is taken for a missing code")
+		case want.isGap() && e.has("--privacy") && c.Role != drawn.Outcome && (got.number == 0 || slices.Contains(table.MissingCodes, got.number)):
+			e.excuse("a code is left to the private model")
 		default:
 			return fmt.Errorf("%s of %q is read as %s in %s, row %d", want, c.Header, got, v.Name, row+1)
 		}

@@ -171,6 +171,10 @@ func TestARehearsalStopsForTheDecisionsOfRealNodes(t *testing.T) {
 			if d.resolved != nil {
 				printed = fmt.Sprint(d.foretell(t.Context()).stop)
 			}
+			want := want
+			if mode == "" && strings.Contains(third, "IV") { // the private model finds that level by itself
+				want = "<nil>"
+			}
 			if !strings.Contains(printed, want) {
 				t.Errorf("with%s, want %q in:\n%s", mode, want, printed)
 			}

@@ -92,6 +92,7 @@ func sampleFlag(row flagRow) string {
 	}
 	values := map[string]string{
 		"task": "pima", "reveal": "answer", "setting": "a=1", "test-fraction": "0.5", "frozen": "local", "model": "mlp", "mode": "virtual",
+		"answer": "confirm.x=[0]",
 	}
 	return "--" + row.name + "=" + cmp.Or(values[row.name], "8")
 }

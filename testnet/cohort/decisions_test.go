@@ -30,11 +30,16 @@ func TestARehearsalAsksAboutTheVariablesThatItUses(t *testing.T) {
 		return err
 	}
 
-	for _, question := range []string{"lm(age ~ sodium)", "lm(age ~ .)", "nnet(age ~ .)", "nnet(age ~ ., adaptive = TRUE)"} {
+	for _, question := range []string{"lm(age ~ sodium)", "lm(age ~ .)", "nnet(age ~ .)"} {
 		requireDecision(t, read(file, asking(question)), line, "A rehearsal takes a table.toml")
 	}
 	requireDecision(t, read(tempFile(t, "table.toml", fmt.Sprintf("file = %q\n%s", file, line)), asking("nnet(age ~ .)")))
 	requireDecision(t, read(file, asking("lm(age ~ 1)")))
+	requireDecision(t, read(file, asking("nnet(age ~ ., adaptive = TRUE)")))
+
+	answered := asking("nnet(age ~ .)")
+	answered.Answers = Answers{line}
+	requireDecision(t, read(file, answered))
 
 	without, saved := asking("nnet(age ~ .)"), asking("nnet(age ~ .)")
 	without.Without = []string{"Sodium"}
