@@ -51,6 +51,7 @@ func newRoot(a *cli.App) *cobra.Command {
 			if err := a.ActAsOwner(cmd, args); err != nil {
 				return err
 			}
+			a.TakesAnswers = cmd.Flags().Lookup(cli.AnswerFlag) != nil
 			migrateSnapshots(cmd)
 			return nil
 		},

@@ -171,6 +171,7 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 
 		isCompared := c.Role == drawn.Outcome && e.IsEvent != nil
 		isListed := slices.ContainsFunc(v.Levels, func(level string) bool { return cellOf(0, []string{level}).equals(want) })
+		isCode := slices.Contains([]float64{0, 8888}, got.number) || slices.Contains(table.MissingCodes, got.number)
 		isBeyond := want.number < v.Range[0] || want.number > v.Range[1]
 		switch {
 		case got.equals(want):
@@ -181,7 +182,7 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 			e.excuse("a rare unlisted level is a gap")
 		case got.isGap() && isBeyond && slices.Contains(table.MissingCodes, want.number):
 			e.excuse("a number beyond the range is taken for a missing code")
-		case want.isGap() && e.has("--privacy") && c.Role != drawn.Outcome && (got.number == 0 || slices.Contains(table.MissingCodes, got.number)):
+		case want.isGap() && e.has("--privacy") && c.Role != drawn.Outcome && isCode:
 			e.excuse("a code is left to the private model")
 		default:
 			return fmt.Errorf("%s of %q is read as %s in %s, row %d", want, c.Header, got, v.Name, row+1)

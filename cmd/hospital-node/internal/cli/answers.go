@@ -31,7 +31,7 @@ type offer struct {
 // questionsOf returns the questions for which a command has stopped, if it takes their answers.
 func (a *App) questionsOf(err error) []table.Question {
 	open, is := errors.AsType[*table.QuestionsError](err)
-	if !is || a.Remote || !a.takesAnswers {
+	if !is || a.Remote || !a.TakesAnswers {
 		return nil
 	}
 	return open.Questions

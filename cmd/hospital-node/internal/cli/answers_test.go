@@ -17,7 +17,7 @@ var unitQuestion = table.WithQuestions(errors.New("stop"), []table.Question{{
 }})
 
 func interviewWith(typed string) *Interview {
-	a := &App{Stdout: io.Discard, Stderr: io.Discard, Args: []string{"demo", "--", "a.csv"}, takesAnswers: true}
+	a := &App{Stdout: io.Discard, Stderr: io.Discard, Args: []string{"demo", "--", "a.csv"}, TakesAnswers: true}
 	return &Interview{app: a, in: bufio.NewReader(strings.NewReader(typed))}
 }
 

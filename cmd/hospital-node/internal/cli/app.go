@@ -38,7 +38,7 @@ type App struct {
 	isHomeTyped bool     // and not from the environment
 	switched    bool     // root has typed the command, which runs as the owner of the home
 
-	takesAnswers bool // the command has AnswerFlag
+	TakesAnswers bool // the command has AnswerFlag
 
 	namesakes []catalogue.Namesake // of the studies that the command has found by name
 

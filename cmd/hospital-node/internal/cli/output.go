@@ -44,7 +44,6 @@ type errorInfo struct {
 // Reports adapts a function that returns a report and an error to cobra's RunE. See finish.
 func (a *App) Reports(do func(cmd *cobra.Command, args []string) (any, error)) func(*cobra.Command, []string) error {
 	return func(cmd *cobra.Command, args []string) error {
-		a.takesAnswers = cmd.Flags().Lookup(AnswerFlag) != nil
 		cmd.SetContext(progress.With(cmd.Context(), a.slowSteps(time.Now)))
 		fields, err := do(cmd, args)
 		return a.Finish(documentName(cmd), fields, err)
