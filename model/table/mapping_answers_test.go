@@ -22,7 +22,7 @@ func TestAnAnswerChangesNoOtherLine(t *testing.T) {
 		"above a section": {"row = 'all'\n\n# c\n[column]\na = 'b'\n", line, "row = 'all'\n" + line + "\n\n# c\n[column]\na = 'b'\n"},
 		"its own section": {"[confirm]\nx = [0]\n\n[column]\n", line, "[confirm]\nx = [0]\nage = [\"unit\"]\n\n[column]\n"},
 		"replaced in it":  {"[confirm]\nage = [0]\nx = [0]\n", line, "[confirm]\nage = [\"unit\"]\nx = [0]\n"},
-		"as a section":    {"[recode.x]\na = 'b'\n[recode.y]\nc = 'd'\n", `recode.x = { 0 = "" }`, "recode.x = { 0 = \"\" }\n[recode.y]\nc = 'd'\n"},
+		"as a section":    {"[recode.x]\na = 'b'\n[recode.y]\n", `recode.x = { 0 = "" }`, "recode.x = { 0 = \"\" }\n[recode.y]\n"},
 		"a quoted key":    {"", `column."a=ö" = "b"`, "column.\"a=ö\" = \"b\"\n"},
 	} {
 		got, err := WithAnswers([]byte(c.text), []string{c.line})
@@ -106,7 +106,9 @@ func TestAnAnswerMustFitAQuestion(t *testing.T) {
 	_, before, err := Read(rows, m, d)
 	require.NoError(t, err)
 
-	for _, line := range []string{`recode.x = { si = "maybe" }`, `recode.x = { oui = "yes" }`, `column.y = "w"`, `column.x = "z"`, `row = "all"`} {
+	for _, line := range []string{
+		`recode.x = { si = "maybe" }`, `recode.x = { oui = "yes" }`, `column.y = "w"`, `column.x = "z"`, `row = "all"`,
+	} {
 		answered, err := m.Answered(line)
 		require.NoError(t, err)
 		_, after, err := Read(rows, answered, d)

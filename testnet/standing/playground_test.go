@@ -3,7 +3,7 @@ package standing
 import (
 	"os"
 	"path/filepath"
-	"slices"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -35,7 +35,7 @@ helpers = ["university"]
 
 	all, err := Playground{Study: file}.addHelpers(Tables([]string{"bern.csv", "chur.csv"}, ""))
 	require.NoError(t, err)
-	if want := []Table{{Name: "bern", File: "bern.csv"}, {Name: "chur", File: "chur.csv"}, {Name: "university"}}; !slices.Equal(all, want) {
+	if want := []Table{{Name: "bern", File: "bern.csv"}, {Name: "chur", File: "chur.csv"}, {Name: "university"}}; !reflect.DeepEqual(all, want) {
 		t.Errorf("members are %v, want %v", all, want)
 	}
 }

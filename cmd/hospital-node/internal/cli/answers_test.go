@@ -13,7 +13,10 @@ import (
 
 var unitQuestion = table.WithQuestions(errors.New("stop"), []table.Question{{
 	Hospital: "cedar", Text: "age: is far above",
-	Answers: []table.Answer{{Meaning: "it has another unit", Line: "column.age = \"`Pat's age` * …\""}, {Meaning: "so", Line: "confirm.age = [0]"}},
+	Answers: []table.Answer{
+		{Meaning: "it has another unit", Line: "column.age = \"`Pat's age` * …\""},
+		{Meaning: "it is real", Line: "confirm.age = [0]"},
+	},
 }})
 
 func interviewWith(typed string) *Interview {
