@@ -34,7 +34,7 @@ func parseDesign(t *testing.T, command studyCommand, line string) (d *design, wa
 func effectOf(t *testing.T, d *design) string {
 	s, err := d.study()
 	require.NoError(t, err)
-	all := []any{d.kind, s, d.inputs, d.without, d.programCommand, d.frozen.IsLocal, d.seed, d.exact}
+	all := []any{d.kind, s, d.inputs, d.without, d.programCommand, d.frozen.IsLocal, d.seed, d.exact, d.answers}
 
 	switch d.command {
 	case proposeCommand:
@@ -92,6 +92,7 @@ func sampleFlag(row flagRow) string {
 	}
 	values := map[string]string{
 		"task": "pima", "reveal": "answer", "setting": "a=1", "test-fraction": "0.5", "frozen": "local", "model": "mlp", "mode": "virtual",
+		"answer": "confirm.x=[0]",
 	}
 	return "--" + row.name + "=" + cmp.Or(values[row.name], "8")
 }

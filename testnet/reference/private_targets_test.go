@@ -129,7 +129,9 @@ type absence func(hospital *table.Table, number, place int) bool
 
 // missing returns the absence of a hospital from some places.
 func missing(absent *table.Table, from, to int) absence {
-	return func(hospital *table.Table, _, place int) bool { return hospital == absent && place >= from && place <= to }
+	return func(hospital *table.Table, _, place int) bool {
+		return hospital == absent && place >= from && place <= to
+	}
 }
 
 func largest(tables []*table.Table) *table.Table {
