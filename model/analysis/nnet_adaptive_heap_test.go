@@ -95,7 +95,7 @@ func TestSameBitsBesideAHeap(t *testing.T) {
 	require.NoError(t, err)
 
 	digest := sha256.Sum256(state)
-	if got, want := hex.EncodeToString(digest[:8]), "5fe2f7b51be53adf"; got != want {
+	if got, want := hex.EncodeToString(digest[:8]), "16f693e23c38e669"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 }

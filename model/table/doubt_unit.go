@@ -167,8 +167,6 @@ func (o *loader) doubtUnit(t *target, values []float64) {
 	o.doubt(Finding{
 		Variable: t.name,
 		Message:  sign,
-		Hint: fmt.Sprintf(`if that is another unit, write %s in table.toml, or "" to do without it. If the values are right, write %s`,
-			converts, confirms),
 		Answers: []Answer{
 			{Meaning: "it has another unit, and is converted", Line: converts},
 			{Meaning: "this hospital does without it", Line: key + ` = ""`},

@@ -205,3 +205,15 @@ func TestAStartWithATimeZoneWarnsOfLocalTimes(t *testing.T) {
 		}
 	}
 }
+
+func TestASkippedScheduleBeginsLater(t *testing.T) {
+	m := Model{Rate: 0.3, Outage: time.Hour}
+	first, _ := m.Draw(1, "ash", time.Time{}).Next(0)
+	second, _ := m.Draw(1, "ash", time.Time{}).Next(first.To)
+
+	s := m.Draw(1, "ash", time.Time{})
+	s.Skip(first.To)
+	if got, _ := s.Next(0); got != (Interval{second.From - first.To, second.To - first.To}) {
+		t.Errorf("after %v the next absence is %v, want %v less that", first.To, got, second)
+	}
+}

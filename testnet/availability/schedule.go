@@ -33,6 +33,7 @@ type Schedule struct {
 	traced  []Interval
 	random  *rand.Rand
 	outages []Interval
+	skipped time.Duration
 }
 
 // Draw returns the schedule of a study that begins at start. The draws depend only on the seed and the hospital's name, so adding a
@@ -47,9 +48,13 @@ func (m Model) Draw(seed uint64, hospital string, start time.Time) *Schedule {
 	}
 }
 
+// Skip makes the schedule begin so much later.
+func (s *Schedule) Skip(d time.Duration) { s.skipped += d }
+
 // Next returns the first absence that ends after a time, or false if none follows. Absences that overlap or touch are merged, and
 // one that is under way is returned as beginning at that time.
 func (s *Schedule) Next(after time.Duration) (Interval, bool) {
+	after += s.skipped
 	absence, ok := s.earliest(after)
 	if !ok {
 		return absence, false
@@ -62,8 +67,7 @@ func (s *Schedule) Next(after time.Duration) (Interval, bool) {
 		}
 		absence.To = following.To
 	}
-	absence.From = max(absence.From, after)
-	return absence, true
+	return Interval{max(absence.From, after) - s.skipped, absence.To - s.skipped}, true
 }
 
 // Until returns all absences up to a time, at which the last is cut off.

@@ -30,8 +30,20 @@ func (s *simulation) fidelityCautions() (cautions []string) {
 	return cautions
 }
 
+// awaitStart notes the wait for the start. A network with adaptive = TRUE begins after it, as on real nodes: its first sums choose its
+// features, so it matters that all are online then. Any other run begins with whoever is online.
+func (s *simulation) awaitStart() {
+	s.run.StartWait = s.startWait()
+	if q, asks := s.Learner.(*Questions); !asks || !q.ask.IsAdaptive() {
+		return
+	}
+	for _, schedule := range s.schedules {
+		schedule.Skip(s.run.StartWait)
+	}
+}
+
 // startWait returns how long a proposed study would wait before its first round: until all members are online at once, or for as long as
-// its key wait says. A run does not sit that out. It is 0 for a study that starts in turns, whose rounds include such waits.
+// its key wait says. It is 0 for a study that starts in turns, whose rounds include such waits.
 func (s *simulation) startWait() time.Duration {
 	if study.CanStartInTurns(s.Study, s.Thresholds) {
 		return 0

@@ -330,7 +330,7 @@ func (r *Report) notes() (notes []string) {
 		legend += ` In "paused", every run counts equally. "Where the time went" divides the total time, so long runs weigh more there.`
 	}
 	if r.waitsForStart() {
-		legend += " A proposed study first waits until all are online at once, for up to its `wait`. The runs begin without that wait."
+		legend += " A proposed study first waits until all are online at once, for up to its `wait`. The durations leave that out."
 	}
 	notes = append(notes, legend)
 

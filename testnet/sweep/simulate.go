@@ -137,6 +137,7 @@ func newSimulation(f *Federation) (*simulation, error) {
 	for _, h := range f.Hospitals {
 		s.schedules = append(s.schedules, h.Absences.Draw(f.Seed, h.Name, f.Start))
 	}
+	s.awaitStart()
 	s.demands = append(s.demands, s.demandOfRunning())
 	return s, nil
 }
@@ -302,7 +303,6 @@ func (s *simulation) endRound(o protocol.Outcome) {
 // finish completes the run's result. sent has the bytes of each hospital.
 func (s *simulation) finish(completed bool, sent []int64) (err error) {
 	run := s.run
-	run.StartWait = s.startWait()
 	run.Duration = s.now
 	run.Setting = s.setting()
 	for i, h := range s.Hospitals {
