@@ -20,7 +20,7 @@ func TestAPrivateSweepIsRefusedOnlyWhereItMust(t *testing.T) {
 		"--privacy 3": "",
 		"--privacy 3 --drop 2@train22 --drop 3@31": "",
 		"--privacy 3 --drop 2@train23":             "end before that fault",
-		"--privacy 3 --drop 2@32+1":                "end before that fault",
+		"--privacy 3 --drop 2@33+1":                "end before that fault",
 		"--privacy 0.36":                           "would learn from all patients",
 		"--privacy 0.1":                            "end after its count",
 	} {

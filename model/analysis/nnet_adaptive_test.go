@@ -513,7 +513,7 @@ func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
 		require.NoError(t, err)
 		digest.Write(state)
 	}
-	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "9f8d9cde1270d04b"; got != want {
+	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "daa72406838c74dd"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 }

@@ -52,7 +52,7 @@ func TestEffectsAreThePredictionsForATypicalPatient(t *testing.T) {
 			a := drawAnswer(scale, 2, hidden...)
 			for _, in := range Of(a).Inputs {
 				if in.Variable.Name == "x0" {
-					in.Points = append(in.Points, Point{Value: math.NaN(), Predictions: in.Missing})
+					in.Points = append(in.Points, in.Apart[0])
 				}
 
 				for _, p := range in.Points {

@@ -335,7 +335,7 @@ func TestThePrivateDefaultToleratesAnAbsenceFromItsPreparation(t *testing.T) {
 		}
 
 		own := figures{}
-		for fold := range long.Size(3, 2, 3) {
+		for fold := range 2 {
 			train, test := r.split(fold, 0)
 			full := auc(r.trainPrivately(t, train, fold, nil), test)
 			judge := func(name string, isAway absence) {

@@ -1,8 +1,10 @@
 package daemon
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"math/rand/v2"
@@ -33,6 +35,7 @@ const (
 	auditedPatients = 150 // at each hospital
 	canaryAt        = 1   // the index of its hospital, whose last rows it has
 	canaryRows      = 20
+	canaryWard      = "aviary"
 )
 
 // epsilonAudit has the totals of some trainings.
@@ -72,9 +75,10 @@ func TestNoOutlandishPatientShiftsTheOpenedSumsByMoreThanEpsilonAllows(t *testin
 	}
 }
 
-// train adds a training to the audit. If the seed is odd, the last hospital leaves it among the gradients.
+// train adds a training to the audit. If the seed is odd, the last hospital leaves it: with seed 1 before the count, so that it misses
+// each kind of sum, and with higher ones later.
 func (a *epsilonAudit) train(f *federation, seed uint64) {
-	call := "nnet(ill ~ ., adaptive = TRUE, revision = 5" + []string{")", ", hidden = 8)"}[seed/2%2]
+	call := "nnet(ill ~ ., adaptive = TRUE, revision = 5" + []string{")", ", hidden = 8)"}[(seed+1)/2%2]
 	neighbour := f.addAuditedTables(seed)
 
 	var mu sync.Mutex
@@ -97,7 +101,7 @@ func (a *epsilonAudit) train(f *federation, seed uint64) {
 			observe(cfg, func(r *rounds.RoundReport) { reports = append(reports, r) })
 		case m == f.members[3] && seed%2 == 1:
 			cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
-				if round == 13+seed%10 {
+				if round == seed-1 {
 					close(leaves)
 					<-ctx.Done()
 				}
@@ -132,7 +136,8 @@ func (a *epsilonAudit) train(f *federation, seed uint64) {
 // one between thousands. The result is the file of its hospital without it.
 func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
 	f.dictionary = "[variable]\nill = { label = 'ill', levels = ['false', 'true'] }\n"
-	head := "who;age;"
+	f.dictionary += "ward = { label = 'ward', levels = ['east', 'west'] }\n"
+	head := "who;age;ward;"
 	for j := range auditedInputs {
 		f.dictionary += fmt.Sprintf("x%d = { label = 'input %[1]d', range = [-4294967296, 4294967296] }\n", j)
 		head += fmt.Sprintf("x%d;", j)
@@ -148,7 +153,7 @@ func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
 	for i, m := range f.members {
 		text := head + "ill\n"
 		for patient := range auditedPatients {
-			text += fmt.Sprintf("k%d;%d;", patient, 20+patient*37%70)
+			text += fmt.Sprintf("k%d;%d;%s;", patient, 20+patient*37%70, []string{"east", "west", "north"}[min(i+1, 2*(patient%4))%3])
 			score := 1.8 * random.NormFloat64()
 			for j := range auditedInputs {
 				x := random.NormFloat64()
@@ -165,7 +170,7 @@ func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
 		}
 		if i == canaryAt {
 			neighbour = write(text)
-			text += strings.Repeat("canary;60;123456789.5;"+strings.Repeat("123456789,5;", auditedInputs-1)+"false\n", canaryRows)
+			text += strings.Repeat("canary;60;"+canaryWard+";123456789.5;"+strings.Repeat("123456789,5;", auditedInputs-1)+"false\n", canaryRows)
 		}
 
 		_, err := tables.Add(f.t.Context(), m.dir, write(text))
@@ -181,6 +186,18 @@ func (a *epsilonAudit) add(f *federation, configs map[*member]rounds.Config, nei
 	workOf := func(i int) rounds.PrivateNetwork { return configs[f.members[i]].Work.(rounds.PrivateNetwork) }
 	exactly := func(w rounds.PrivateNetwork, surplus int) []int64 {
 		return w.Network.AddWithSurplus(known, w.Rows, [32]byte{}, surplus)
+	}
+
+	// The nominations have no noise to measure. TestNominationsCostNoMoreThanTheirShare audits their threshold.
+	if !workOf(0).Network.NeedsNoise(known) {
+		var slots []byte
+		for _, word := range r.Sum[1:] {
+			slots = binary.BigEndian.AppendUint32(slots, uint32(word))
+		}
+		if !bytes.Contains(slots, []byte("north")) || bytes.Contains(slots, []byte(canaryWard)) {
+			f.t.Errorf("the nominations are %q, want the common ward and not the canary's", bytes.ReplaceAll(slots, []byte{0}, nil))
+		}
+		return
 	}
 
 	// The first word of a sum has no patients in it, and shows for how many hospitals they have sized the noise.

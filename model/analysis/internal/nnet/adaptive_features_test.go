@@ -20,8 +20,8 @@ func TestTheNoteNamesTheLevelsThatAPrivateModelDoesNotTellApart(t *testing.T) {
 		for _, level := range c.indicated {
 			columns = append(columns, fitted.Standardised{Factors: []fitted.Factor{{Variable: "state", Level: level}}})
 		}
-		n := Network{Adaptive: &adaptive.Problem{Inputs: []*table.Variable{{Name: "state", Levels: c.levels}}}}
-		if got := n.describeFeatures(columns); got != want {
+		f := adaptive.Fit{Problem: adaptive.Problem{Inputs: []*table.Variable{{Name: "state", Levels: c.levels}}}}
+		if got := describeFeatures(f, &fitted.Network{Columns: columns}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
