@@ -65,7 +65,15 @@ func (t Together) Nominations(rows *table.Table, g privacy.Guarantee, secret [32
 	if !t.IsAdaptive() {
 		return nil
 	}
-	return t[0].network().Nominations(t[0].usable(rows), g, secret)
+	return t[0].network().Nominations(t[0].usable(rows), g, &secret)
+}
+
+// SureNominations returns those that nearly any secret draws. They have no noise, and must stay in the hospital.
+func (t Together) SureNominations(rows *table.Table, g privacy.Guarantee) map[string][]string {
+	if !t.IsAdaptive() {
+		return nil
+	}
+	return t[0].network().Nominations(t[0].usable(rows), g, nil)
 }
 
 // NeedsNoise is false for the sum that carries the nominations, which noise would destroy. They have passed a noisy threshold already.

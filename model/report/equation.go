@@ -153,7 +153,7 @@ func equationRules(e *fitted.Equation, m *fitted.Model) []string {
 func describeOpenLevels(e *fitted.Equation) []string {
 	rules := []string{"A synonym of a level, such as ja for yes, counts as that level. Any other text is not missing, and is no level."}
 	if len(e.Codes) > 0 {
-		rules = append(rules, "Codes such as 999, far from a number's values, count as missing. The model's file lists them.")
+		rules = append(rules, "A code that has no row, such as -9 far from a number's values, counts as missing. The model's file lists these.")
 	}
 	return rules
 }

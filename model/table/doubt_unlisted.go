@@ -8,8 +8,8 @@ import (
 	"consilium/internal/base/words"
 )
 
-// DoubtUnlistedFlags asks about each flag of which most values are neither a level nor among the texts that the hospital nominates. Its
-// own words for yes and no would share one weight, and the flag would say nothing about its patients.
+// DoubtUnlistedFlags asks about each flag of which most values are neither a level nor among the texts that the hospital is sure to
+// nominate. Its own words for yes and no would share one weight, and the flag would say nothing.
 func (r *Report) DoubtUnlistedFlags(t *Table, m *Mapping, nominated map[string][]string) {
 	for i, f := range r.Findings {
 		v := t.Dictionary.Find(f.Variable)

@@ -80,3 +80,15 @@ func TestOneAndTwoBesideNoAndYesNeedADecision(t *testing.T) {
 		}
 	}
 }
+
+func TestEvenTwoNewPatientsWithOneAndTwoNeedADecision(t *testing.T) {
+	rows, _ := readOpenColumn(t, "levels = ['no', 'yes']", "no")
+	m := &Mapping{Options: Options{Tolerance: &Tolerance{Predicts: true, OpenLevels: true}}}
+	for text, want := range map[string]bool{"x,y\n1,no\n2,no\n": true, "x,y\n1,no\n0,no\n": false} {
+		_, r, _, err := ReadNew(t.Context(), []byte(text), m, rows.Dictionary)
+		require.NoError(t, err)
+		if got := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.IsCoding }); got != want {
+			t.Errorf("%q needs a decision: %v, want %v", text, got, want)
+		}
+	}
+}

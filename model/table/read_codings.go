@@ -70,6 +70,11 @@ func (t *target) flagCodes() []string {
 	return t.variable.codes()
 }
 
+// isTelling reports whether an unknown text is a sign of another coding. Where 1 is read as yes only as a synonym, a single 2 is.
+func (t *target) isTelling(one *invalidText) bool {
+	return one.enough() || one.text == "2" && !slices.Equal(t.flagCodes(), t.variable.codes())
+}
+
 // otherCoding returns, for a variable with two numbers as levels, the one that no row has, and the other numbers that five patients share.
 func (t *target) otherCoding() (absent string, own []*invalidText) {
 	isText := func(text string) bool {
@@ -90,7 +95,7 @@ func (t *target) otherCoding() (absent string, own []*invalidText) {
 	for _, one := range t.plain.invalid.texts {
 		x, isNumber := parseAnyNumber([]byte(one.text), t.plain.mark)
 		isSigned := x == -1 && lacking == 0 && slices.Contains(t.column.Values, 1) // −1 and 1 are a usual coding
-		if isNumber && one.enough() && (isSigned || !slices.Contains(MissingCodes, x)) {
+		if isNumber && t.isTelling(one) && (isSigned || !slices.Contains(MissingCodes, x)) {
 			own = append(own, one)
 		}
 	}

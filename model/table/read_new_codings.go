@@ -27,7 +27,7 @@ func (o *loader) decideNewCodings() {
 
 		var own []string
 		for _, one := range f.unknownTexts {
-			if one.enough() && (!meansUnknown(one.text) || one.text == "-1") { // −1 and 1 are a usual coding
+			if t.isTelling(one) && (!meansUnknown(one.text) || one.text == "-1") { // −1 and 1 are a usual coding
 				own = append(own, one.text)
 			}
 		}

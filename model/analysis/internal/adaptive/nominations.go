@@ -22,6 +22,8 @@ import (
 const (
 	// maxAdded is the most levels that are added to a category.
 	maxAdded = 30
+	// sureSignal is the number of standard deviations by which a total must exceed the threshold to be counted on.
+	sureSignal = 2
 
 	// A text of one patient passes with a probability of this part of δ, times the step's ρ. The noise uses all of that ρ but this part.
 	// The rest outweighs the further δ up to a total ε of 40, so ledgers need to count only ρ.
@@ -48,15 +50,21 @@ func (p Problem) categories() (count int) {
 
 // Nominate returns the texts that pass a noisy threshold at a hospital, the commonest first. rho and delta are the study's. The secret
 // must serve no other hospital or study. Equal totals get equal noise from it, so asking again costs nothing.
-func (p Problem) Nominate(t *table.Table, rho, delta float64, secret [32]byte) []Nomination {
+//
+// Without a secret it returns the texts that pass nearly any noise. These have none, and must stay in the hospital.
+func (p Problem) Nominate(t *table.Table, rho, delta float64, secret *[32]byte) []Nomination {
 	rho *= p.Share(p.first(nominationStage))
 	norm := privacy.Bound((1-spareShare)*rho, 1)
 	texts, totals := p.weighTexts(t, norm)
+	threshold := p.threshold(norm, spareShare*min(delta, maxDelta)*rho)
+	if secret == nil {
+		return passing(texts, totals, threshold+int64(math.Ceil(sureSignal*privacy.Width)))
+	}
 
 	seed := hmac.New(sha256.New, secret[:])
 	fmt.Fprintf(seed, "%d %#v %d", norm, texts, totals)
 	privacy.AddNoise(totals, [32]byte(seed.Sum(nil)))
-	return passing(texts, totals, p.threshold(norm, spareShare*min(delta, maxDelta)*rho))
+	return passing(texts, totals, threshold)
 }
 
 // nominateInTheClear is Nominate without noise.

@@ -25,8 +25,8 @@ type Nominator struct {
 	Secret [32]byte
 }
 
-// Nominations returns the texts that a hospital publishes, by input.
-func (n Network) Nominations(usable *table.Table, g privacy.Guarantee, secret [32]byte) map[string][]string {
+// Nominations returns the texts that a hospital publishes, by input: see [adaptive.Problem.Nominate].
+func (n Network) Nominations(usable *table.Table, g privacy.Guarantee, secret *[32]byte) map[string][]string {
 	if n.Adaptive == nil || n.Retired != nil {
 		return nil
 	}
@@ -40,7 +40,7 @@ func (n Network) Nominations(usable *table.Table, g privacy.Guarantee, secret [3
 }
 
 // fillSlot returns the records of as many of a hospital's commonest nominations as there is room for, and then zeros.
-func (n Network) fillSlot(usable *table.Table, g privacy.Guarantee, secret [32]byte) []byte {
+func (n Network) fillSlot(usable *table.Table, g privacy.Guarantee, secret *[32]byte) []byte {
 	var slot []byte
 	for _, one := range n.Adaptive.Nominate(usable, privacy.Rho(g.Epsilon, g.Delta), g.Delta, secret) {
 		if longer := one.AppendTo(slot); len(longer) <= slotBytes {
@@ -69,7 +69,7 @@ func (p *Private) nominationsBlock(f adaptive.Fit) block {
 	words := func(rows *table.Table) []int64 {
 		all := make([]int64, length)
 		if own := p.Nominator; own.Member > 0 {
-			slot := p.fillSlot(rows, privacy.Guarantee{Epsilon: p.Mechanism.Epsilon, Delta: p.Mechanism.Delta}, own.Secret)
+			slot := p.fillSlot(rows, privacy.Guarantee{Epsilon: p.Mechanism.Epsilon, Delta: p.Mechanism.Delta}, &own.Secret)
 			for i := range slotWords {
 				all[(own.Member-1)*slotWords+i] = int64(binary.BigEndian.Uint32(slot[i*bytesPerWord:]))
 			}
