@@ -113,7 +113,7 @@ func TestFlagsThatStayUnlistedNeedAnAnswer(t *testing.T) {
 
 	synctest.Test(t, func(t *testing.T) {
 		f, files := federationOfWards(t, "west", wardFlags)
-		if reasons := strings.Join(f.proposeAndShow(files, 1).Reasons, "\n"); !strings.Contains(reasons, `= { ano = "…", ne = "…" }`) {
+		if reasons := strings.Join(f.proposeAndShow(files, 1).Reasons, "\n"); !strings.Contains(reasons, `recode.f0 = { ne = "…", ano = "…" }`) {
 			t.Errorf("the obstacles are %q, want a question on the flags' words", reasons)
 		}
 	})
