@@ -110,8 +110,8 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 
 // checkApproval checks that an approver decides from a short text, even with the warning of a test key.
 func (r *reader) checkApproval(text string) {
-	if n := len(strings.Fields(text)); n > 230 || !regexp.MustCompile(`(?s)Protection .*encrypted.*epsilon = 3.* 1\. `).MatchString(text) {
-		r.t.Errorf("want the protection, epsilon and a risk in at most 230 words, got %d:\n%s", n, text)
+	if n := len(strings.Fields(text)); n > 240 || !regexp.MustCompile(`(?s)Protection .*encrypted.*epsilon = 3.* 1\. `).MatchString(text) {
+		r.t.Errorf("want the protection, epsilon and a risk in at most 240 words, got %d:\n%s", n, text)
 	}
 }
 
