@@ -161,6 +161,70 @@ func TestAHeapGetsItsOwnRiskAndARareCodeIsAGap(t *testing.T) {
 	}
 }
 
+// surveyedColumns returns the features that a survey with the noise of a seed finds.
+func surveyedColumns(t *testing.T, n *PrivateNetwork, tables []*table.Table, seed int) (names []string) {
+	known := Known{}
+	for round := range 3 {
+		sum := make([]int64, n.Next(known))
+		for h, rows := range tables {
+			words := n.Add(known, rows, [32]byte{})
+			if n.NeedsNoise(known) {
+				privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, seed, round, h)))
+			}
+			for i, word := range words {
+				sum[i] += word
+			}
+		}
+
+		var err error
+		known, err = n.Take(known, sum)
+		require.NoError(t, err)
+	}
+
+	f, err := n.training.Adaptive.Load(n.state(known))
+	require.NoError(t, err)
+	for _, c := range f.Network().Columns {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// The reader of a table has its own figure for the survey's noise, which has to agree with the method's.
+func TestTheSurveyFindsTheSmallestHeapThatNeedsNoQuestionAndNoOther(t *testing.T) {
+	const surveys = 400
+	read := func(zeros int) (*table.Table, error) {
+		text := "stage,smoker,pressure,died\n"
+		for row := range 200 {
+			text += fmt.Sprintf("I,no,%d,%s\n", min(1, max(0, row+1-zeros))*(101+row%40), []string{"no", "yes"}[row%2])
+		}
+		tolerance := &table.Tolerance{Outcome: []string{"died"}, Event: "died", IsPrivate: true, OpenLevels: true}
+		rows, report, err := table.Read([]byte(text), &table.Mapping{Options: table.Options{Tolerance: tolerance, AsksDoubts: true}}, staged)
+		require.NoError(t, err)
+		return rows, report.Err()
+	}
+
+	others, _ := read(0)
+	own, question := read(10)
+	for zeros := 11; question != nil; zeros++ {
+		own, question = read(zeros)
+	}
+
+	n := privateNetwork(t, staged, stagedCall, 3, 4)
+	found, invented := 0, 0
+	for seed := range surveys {
+		for _, name := range surveyedColumns(t, n, []*table.Table{own, others, others, others}, seed) {
+			if name == "[pressure = 0]" {
+				found++
+			} else if strings.HasPrefix(name, "[pressure") {
+				invented++
+			}
+		}
+	}
+	if found < surveys*95/100 || found == surveys || invented > 0 {
+		t.Errorf("%d of %d surveys find the heap, and %d invent one; want 95 %% but not all, and none", found, surveys, invented)
+	}
+}
+
 func TestAModelKeepsItsCommonestFeatures(t *testing.T) {
 	const flags = 230
 	d := &table.Dictionary{Variables: []table.Variable{*staged.Find("died")}}

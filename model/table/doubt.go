@@ -31,14 +31,19 @@ func (f Finding) asDoubt() Finding {
 func (o *loader) excuseLabels() {
 	o.report.Findings = slices.DeleteFunc(o.report.Findings, func(f Finding) bool {
 		t := o.byName[f.Variable]
-		if !f.Decide || !o.isPrivateInput(t) {
-			return false
-		}
-
-		isPatients := t.plain != nil && o.sheet.patients != nil && o.sheet.patients.column == t.plain.name
-		return isPatients || recordName.MatchString(wordsOf(t.name)) || patientNumberName.MatchString(PlainName(t.name, "_")) ||
-			t.variable.NamesOnlyCentres(true)
+		return f.Decide && o.isPrivateInput(t) && o.isLabel(t)
 	})
+}
+
+// isLabel reports whether a variable only names a patient or a centre.
+func (o *loader) isLabel(t *target) bool {
+	return t.variable.isLabel() || t.plain != nil && o.sheet.patients != nil && o.sheet.patients.at == t.plain.at
+}
+
+// isLabel goes by the name alone.
+func (v *Variable) isLabel() bool {
+	return recordName.MatchString(wordsOf(v.Name)) || patientName.MatchString(PlainName(v.Name, "")) ||
+		patientNumberName.MatchString(PlainName(v.Name, "_")) || v.NamesOnlyCentres(true)
 }
 
 // confirmedUnit is the entry of confirm in table.toml which says that a column has the dictionary's unit.

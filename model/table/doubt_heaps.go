@@ -9,8 +9,8 @@ import (
 // lies far out for a gap. This file finds the heaps of which a hospital can be sure of neither. The model would take their patients for
 // the most extreme ones, and flatten the input's slope.
 
-// A heap gets its indicator if it exceeds both 1 % of all hospitals' patients and 3.5 standard deviations of the survey's noise. No other
-// hospital need have it, so a hospital counts on its own patients alone.
+// A heap gets its indicator if it exceeds both 1 % of all hospitals' patients and 3.5 standard deviations of the survey's noise, or one more
+// unless it is at 0. No other hospital need have it, so a hospital counts on its own patients alone.
 const (
 	sureShare  = 0.05    // of its patients, which is 1 % among five such hospitals
 	sureSignal = 3.5 + 2 // standard deviations, of which the noise may take two away
@@ -40,7 +40,11 @@ func (o *loader) isSureOfIndicator(h heap) bool {
 	if p := o.sheet.patients; p.repeats() {
 		patients = min(patients, p.patients)
 	}
-	return share >= sureShare && share*float64(patients) >= sureSignal*noise
+	signal := sureSignal
+	if h.value != 0 {
+		signal++
+	}
+	return share >= sureShare && share*float64(patients) >= signal*noise
 }
 
 // needsIndicator reports whether a heap would bend the slope of a variable, unless it had an indicator.

@@ -145,7 +145,7 @@ func bulkOf(sizes []float64) bulk {
 func (o *loader) doubtUnit(t *target, values []float64) {
 	v := t.variable
 	isDecided := slices.ContainsFunc(o.report.Findings, func(f Finding) bool { return f.Variable == t.name && f.isOutOfRange && f.Decide })
-	if isDecided || o.numbersSomething(t) || slices.Contains(o.mapping.confirmed(t.name), confirmedUnit) {
+	if isDecided || v.IsNumbering() || o.isLabel(t) || slices.Contains(o.mapping.confirmed(t.name), confirmedUnit) {
 		return
 	}
 
@@ -173,13 +173,6 @@ func (o *loader) doubtUnit(t *target, values []float64) {
 			{Meaning: "the values are right", Line: confirms},
 		},
 	})
-}
-
-// numbersSomething reports whether a variable numbers patients, records or centres, and so has no unit.
-func (o *loader) numbersSomething(t *target) bool {
-	v := t.variable
-	isPatients := t.plain != nil && o.sheet.patients != nil && o.sheet.patients.at == t.plain.at
-	return isPatients || v.IsNumbering() || v.NamesOnlyCentres(true) || patientName.MatchString(PlainName(v.Name, ""))
 }
 
 // describeOtherScale says how the sizes of a hospital's values depart from those that the dictionary expects, or returns "".

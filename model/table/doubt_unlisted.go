@@ -13,7 +13,7 @@ import (
 func (r *Report) DoubtUnlistedFlags(t *Table, m *Mapping, nominated map[string][]string) {
 	for i, f := range r.Findings {
 		v := t.Dictionary.Find(f.Variable)
-		if f.unknownTexts == nil || f.Decide || t.Unlisted[f.Variable] == nil || len(v.Levels) != 2 || v.IsNumbering() || v.NamesOnlyCentres(true) {
+		if f.unknownTexts == nil || f.Decide || t.Unlisted[f.Variable] == nil || len(v.Levels) != 2 || v.isLabel() {
 			continue
 		}
 

@@ -10,9 +10,6 @@ import (
 
 // This file lets a draft list one level for the words of a flag that mean the same, such as F and W.
 
-// flagMeanings has the two meanings of each kind of flag.
-var flagMeanings = [][2]string{{"no", "yes"}, {"female", "male"}, {"alive", "dead"}}
-
 // recodeSynonyms recodes the synonyms in a variable's columns as one word, and reports whether there were any. Only the private
 // method reads synonyms by itself. For any other, a person decides about those within one table, or at a node.
 func (d *drafter) recodeSynonyms(c *candidate, name string, profiles []*profile) bool {

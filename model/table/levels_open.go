@@ -16,13 +16,13 @@ import (
 // A private model takes a category's levels for a first list: see [Tolerance.OpenLevels]. A cell is the level that it spells or is a
 // synonym of. Any other keeps its text, so that a further level can be added once the table has been read.
 
-// opposites are the pairs of meanings whose synonyms are read as levels. A category must have both, since "f" is false beside true, but
-// female beside male. Stored models depend on this rule and on these synonyms.
-var opposites = [][2]string{{"no", "yes"}, {"female", "male"}, {"alive", "dead"}, {"other", "other"}}
+// flagMeanings has the two meanings of each kind of flag.
+var flagMeanings = [][2]string{{"no", "yes"}, {"female", "male"}, {"alive", "dead"}}
 
-// synonymOf returns the level that a text means.
+// synonymOf returns the level that a text means. A category must have both meanings of a flag, since "f" is false beside true, but female
+// beside male. Stored models depend on this rule and on the synonyms.
 func (v *Variable) synonymOf(text string) (level int, found bool) {
-	for _, pair := range opposites {
+	for _, pair := range slices.Concat(flagMeanings, [][2]string{{"other", "other"}}) {
 		side := slices.IndexFunc(pair[:], func(meaning string) bool { return areSynonyms(text, meaning) })
 		if side < 0 {
 			continue

@@ -92,3 +92,11 @@ func TestEvenTwoNewPatientsWithOneAndTwoNeedADecision(t *testing.T) {
 		}
 	}
 }
+
+func TestShiftedCodesNeedADecision(t *testing.T) {
+	const dictionary = "[variable]\nx = { levels = ['0', '1', '2', '3'] }"
+	options := Options{Tolerance: &Tolerance{IsPrivate: true, OpenLevels: true}}
+	for cells, want := range map[string]string{"1|2|3|4": "is often 4", "0|1|2|3|4": "", "1|2|3": "", "1|2|3|7": ""} {
+		requireDoubt(t, dictionary, "", options, invent("age,x", 200, func(row int) string { return "50," + inTurn(cells)(row) }), want)
+	}
+}

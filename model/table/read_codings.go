@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // A hospital that codes a flag 1 and 2, where the dictionary has 0 and 1, seems to have only an unknown level. But its 1 means no, and is
@@ -28,6 +29,7 @@ func (o *loader) checkCodings() {
 		}
 		absent, own := t.otherCoding()
 		if own == nil {
+			o.doubtShiftedCodes(t, f)
 			continue
 		}
 
@@ -52,6 +54,37 @@ func (o *loader) checkCodings() {
 			clear(t.fates) // nothing is replaced, since the study waits
 		}
 	}
+}
+
+// doubtShiftedCodes asks about open levels that seem to be numbered from elsewhere, as 1 to 4 for 0 to 3. The further code would get its
+// own weight, but all others that of their neighbour.
+func (o *loader) doubtShiftedCodes(t *target, f *Finding) {
+	if t.open == nil || !o.mapping.Options.AsksDoubts {
+		return
+	}
+	further := slices.DeleteFunc(slices.Clone(f.unknownTexts), func(one *invalidText) bool {
+		return one.rows < minToJudge || slices.Contains(o.mapping.confirmed(t.name), one.text) || !t.hasShiftedCodes([]*invalidText{one})
+	})
+	if len(further) == 0 {
+		return
+	}
+
+	own := []string{further[0].text}
+	for level, code := range t.variable.codes() {
+		if slices.Contains(t.column.Values, float64(level)) {
+			own = append(own, code)
+		}
+	}
+	answers := []Answer{
+		{"they are other codes for " + strings.Join(t.variable.Levels, ", "), o.mapping.recodeLine(t.name, own, "…")},
+		{"it is a further level", o.mapping.confirmLine(t.name, own[0])},
+	}
+	*f = Finding{
+		Variable: t.name,
+		Message:  fmt.Sprintf("is often %s, and next to never at the other end of its levels, so this table may count from elsewhere", own[0]),
+		Hint:     describeAnswers(answers),
+		Answers:  answers,
+	}.asDoubt()
 }
 
 // codes returns the texts by which tables write a category's levels.

@@ -146,7 +146,10 @@ func (p Place) Refuse(study string, why error) error {
 	if why == nil {
 		return nil
 	}
-	if _, misfits := errors.AsType[*MisfitError](why); misfits {
+	if misfit, is := errors.AsType[*MisfitError](why); is && misfit.Questions != nil {
+		why = fmt.Errorf("%w\n`study approve` and `study propose` take such a line by --answer. After an edit of your own, import the table "+
+			"again with `hospital-node data add FILE`", why)
+	} else if is {
 		why = fmt.Errorf("%w\n`hospital-node data describe --study %s` drafts how to read the table for it. An edit of the table or of its "+
 			"table.toml counts once `hospital-node data add FILE` has imported it. If the values are "+
 			"right, the proposer has to widen the dictionary, or leave the variable out", why, study)

@@ -155,7 +155,9 @@ func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
 	both("Patients", patients)
 	either(Line{"Table", joinLines(from.Table, from.Replaced, from.Stale)},
 		Line{"Table", joinLines(tableDetails.ReplaceAllString(from.Table, ""), from.Replaced, from.Stale)})
-	both("New answers", j.DescribeNominations(shown.Spec))
+	nominations := j.DescribeNominations(shown.Spec)
+	shown.Nominates = nominations != ""
+	both("New answers", nominations)
 	both("Your folder", joinLines(from.Folder...))
 	both("Archives", from.Archives)
 	both("Limits", joinLines(j.Limits()...))

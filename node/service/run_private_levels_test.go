@@ -10,8 +10,11 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/table"
+	"consilium/node/job"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
+	"consilium/protocol"
 )
 
 // wardFlags is enough that a row with own words for all raises the threshold of the nominations beyond any text's patients.
@@ -107,14 +110,57 @@ func TestAnApproverSeesTheNominationsWhichStayTextAtThePeers(t *testing.T) {
 	})
 }
 
+func TestAProposerReadsItsNominationsBeforeItApproves(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	synctest.Test(t, func(t *testing.T) {
+		f, files := federationOfWards(t, "struck from the draft", 0)
+		shown, err := NewClient(f.Homes[1]).Propose(t.Context(), Wanted{Files: files})
+		require.NoError(t, err)
+		if shown.Mine != "" || !strings.Contains(shown.Text, "“struck from the draft”") {
+			t.Fatalf("the proposer's decision is %q, want none yet, and its ward in:\n%s", shown.Mine, shown.Text)
+		}
+
+		for i := range f.Homes {
+			f.wait(i, "net", proposal.Asked)
+			f.answer(i, "net", true)
+		}
+		if text := f.resultsAt(0, "net").Text; !strings.Contains(text, "[ward = struck from the draft]") {
+			t.Errorf("the model lacks the ward:\n%s", text)
+		}
+	})
+}
+
 func TestFlagsThatStayUnlistedNeedAnAnswer(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
 	synctest.Test(t, func(t *testing.T) {
 		f, files := federationOfWards(t, "west", wardFlags)
-		if reasons := strings.Join(f.proposeAndShow(files, 1).Reasons, "\n"); !strings.Contains(reasons, `recode.f0 = { ne = "…", ano = "…" }`) {
-			t.Errorf("the obstacles are %q, want a question on the flags' words", reasons)
+		shown := f.proposeAndShow(files, 1)
+		if len(shown.Questions) < wardFlags/2 || shown.Questions[0].Answers[0].Line != `recode.f0 = { ne = "…", ano = "…" }` {
+			t.Fatalf("the questions are %+v, want those on the flags' words", shown.Questions)
+		}
+
+		// The command that takes an answer reads the table by itself, and has to find the same questions.
+		spec, err := (&proposal.Proposal{Files: files}).Parse(protocol.Hash{})
+		require.NoError(t, err)
+		read := func(m *table.Mapping) (*table.Report, error) {
+			_, report, err := job.Read(t.Context(), m, spec)
+			return report, err
+		}
+		for answered := 0; shown.Questions != nil; answered++ {
+			words := strings.NewReplacer(`ne = "…"`, `ne = "no"`, `ano = "…"`, `ano = "yes"`)
+			_, err := tables.Answer(t.Context(), f.Homes[1], []string{words.Replace(shown.Questions[0].Answers[0].Line)}, read)
+			require.NoError(t, err)
+
+			before := len(shown.Questions)
+			shown, err = NewClient(f.Homes[1]).Show(t.Context(), "net", "")
+			require.NoError(t, err)
+			if len(shown.Questions) >= before {
+				t.Fatalf("answer %d leaves %d of %d questions", answered+1, len(shown.Questions), before)
+			}
 		}
 	})
 }

@@ -39,6 +39,7 @@ const folds = 5
 // reading is a cohort as a study reads it for one call.
 type reading struct {
 	call   string
+	header []string // which gives each task its own noise
 	tables []*table.Table
 	ranks  [][]float64 // of each row, in a random order of all patients from 0 to 1; the same in all readings of a cohort
 }
@@ -73,7 +74,7 @@ func (c cohort) read(t *testing.T, r outcome.Request) reading {
 	_, tables, _, _, err := table.Together(t.Context(), mappings, d)
 	require.NoError(t, err)
 
-	read := reading{call: call, tables: tables}
+	read := reading{call: call, header: c.header, tables: tables}
 	random := rand.New(rand.NewPCG(1, 2))
 	for h, rows := range tables {
 		if rows.Rows != len(c.hospitals[h]) {
@@ -164,7 +165,7 @@ func (r reading) sumPrivately(t *testing.T, tables []*table.Table, seed int, isA
 			h := slices.Index(tables, rows)
 			words := n.For(1+h, sha256.Sum256(fmt.Append(nil, seed, h))).AddWithSurplus(known, rows, [32]byte{}, len(present)-smallest)
 			if n.NeedsNoise(known) {
-				privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, seed, number, h)))
+				privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, seed, number, h, r.header)))
 			}
 			for i, word := range words {
 				sum[i] += word

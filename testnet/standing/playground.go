@@ -282,7 +282,7 @@ func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string,
 	if s, err := study.Read(file); err == nil && s.ExternalReads().IsFolder() { // else the node says what is wrong
 		request.Folder = f.opener.folderOf(all[0].Name, s.ExternalReads().Path)
 	}
-	shown, err := all[0].Client().Propose(ctx, request)
+	shown, err := all[0].propose(ctx, request)
 	if err != nil {
 		return "", err
 	}

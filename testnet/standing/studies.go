@@ -96,7 +96,7 @@ func (f *Federation) propose(
 		started:    time.Now(),
 	}
 
-	shown, err := proposer.Client().Propose(ctx, wanted(files))
+	shown, err := proposer.propose(ctx, wanted(files))
 	if err != nil {
 		return nil, err
 	}
@@ -189,6 +189,15 @@ func (l *studyRun) injectFaults(ctx context.Context, when string) error {
 		})
 	}
 	return nil
+}
+
+// propose proposes a study at this hospital. A testnet has nobody who would read its nominations first.
+func (r *Resident) propose(ctx context.Context, w service.Wanted) (*service.Shown, error) {
+	shown, err := r.Client().Propose(ctx, w)
+	if err == nil && shown.Nominates {
+		err = r.Approve(ctx, shown.Hash)
+	}
+	return shown, err
 }
 
 // Approve approves a study at this hospital, unless it has answered already. It retries while the proposal may be on its way,
