@@ -159,10 +159,10 @@ func hardCohorts() []hardCohort {
 
 func TestAdaptiveModelsOnHardTables(t *testing.T) {
 	long.SkipIfShort(t)
-	cohorts, seeds := hardCohorts(), 4
+	const seeds = 4
+	cohorts := hardCohorts()
 	if !long.Run() {
 		cohorts = slices.DeleteFunc(cohorts, func(c hardCohort) bool { return c.patients > 5000 || c.inputs > 10 || c.hospitals != 4 })
-		seeds = 2
 	}
 
 	for _, c := range cohorts {

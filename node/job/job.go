@@ -146,13 +146,13 @@ func (p Place) Refuse(study string, why error) error {
 	if why == nil {
 		return nil
 	}
-	if misfit, is := errors.AsType[*MisfitError](why); is && misfit.Questions != nil {
-		why = fmt.Errorf("%w\n`study approve` and `study propose` take such a line by --answer. After an edit of your own, import the table "+
-			"again with `hospital-node data add FILE`", why)
-	} else if is {
+	if misfit, is := errors.AsType[*MisfitError](why); is {
+		next := "If the values are right, the proposer has to widen the dictionary, or leave the variable out"
+		if misfit.Questions != nil {
+			next = "`study approve` and `study propose` take a single line at once, by --answer"
+		}
 		why = fmt.Errorf("%w\n`hospital-node data describe --study %s` drafts how to read the table for it. An edit of the table or of its "+
-			"table.toml counts once `hospital-node data add FILE` has imported it. If the values are "+
-			"right, the proposer has to widen the dictionary, or leave the variable out", why, study)
+			"table.toml counts once `hospital-node data add FILE` has imported it. %s", why, study, next)
 	}
 	return fmt.Errorf("%s cannot take part in %s yet: %w", words.Name(p.Roster.Name(p.Self)), study, NameInAdvice(why, study))
 }
