@@ -13,6 +13,7 @@ import (
 	"consilium/model/localfit"
 	"consilium/model/report"
 	"consilium/model/table"
+	"consilium/testnet/cohort"
 	"consilium/testnet/comparison"
 	"consilium/testnet/reference"
 )
@@ -21,8 +22,8 @@ import (
 
 // compareAlone returns a table of the only question's network, trained at each hospital alone and by all together. It is empty for a
 // network that has no such baselines. Its only error is that of ctx.
-func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) (comparison.Table, error) {
-	s := comparison.Study{Network: ask.Questions, State: r.known, Names: ask.Names, Tables: ask.Tables}
+func compareAlone(ctx context.Context, r *AskReport, c *cohort.Cohort, reseeded string) (comparison.Table, error) {
+	s := comparison.Study{Network: r.asked, State: r.known, Names: c.Names, Tables: c.Tables}
 	if r.Training == nil || !s.Suits() {
 		return comparison.Table{}, nil
 	}
@@ -37,7 +38,7 @@ func (ask AskOptions) compareAlone(ctx context.Context, r *AskReport) (compariso
 	}
 	t := s.Table(joint, baselines)
 	if !r.Noise {
-		t.Note = ask.describeBetterAlone(baselines.Alone, joint)
+		t.Note = describeBetterAlone(c.Names, baselines.Alone, joint, reseeded)
 	}
 	return t, nil
 }
@@ -51,8 +52,8 @@ func (r *AskReport) closingTable() string {
 }
 
 // describeBetterAlone names the hospital whose own model is clearly better than the joint one, or returns "". alone has a model for
-// each hospital.
-func (ask AskOptions) describeBetterAlone(alone []curve.Point, joint curve.Point) string {
+// each hospital, and reseeded is as in [rehearsal.Demo].
+func describeBetterAlone(names []string, alone []curve.Point, joint curve.Point, reseeded string) string {
 	// The second term is the largest standard error of a proportion, so that few test patients or few events among them raise no alarm.
 	margin := max(0.03, 0.5/math.Sqrt(float64(cmp.Or(joint.Scarcer, joint.Tested))))
 
@@ -65,17 +66,17 @@ func (ask AskOptions) describeBetterAlone(alone []curve.Point, joint curve.Point
 		best, most := "", together+margin
 		for i, model := range alone {
 			if own, has := model.Metrics[metric]; has && own > most {
-				best, most = ask.Names[i], own
+				best, most = names[i], own
 			}
 		}
 		switch {
 		case best == "":
 			return ""
-		case ask.demo.Reseeded == "":
+		case reseeded == "":
 			return fmt.Sprintf("The model of %s alone is clearly better. Check whether all hospitals mean the same by their columns.", best)
 		}
 		return fmt.Sprintf("The model of %s alone is clearly better, so the joint training may have ended in a poor optimum. This line "+
-			"starts it from other weights, and draws other test patients:\n  %s", best, ask.demo.Reseeded)
+			"starts it from other weights, and draws other test patients:\n  %s", best, reseeded)
 	}
 	return ""
 }
@@ -97,14 +98,7 @@ func (r *AskReport) modelText(d *table.Dictionary) string {
 	for _, training := range r.Training {
 		cautions = slices.Concat(cautions, training.Unjudged, training.RemarkCautions())
 	}
-	return text + paragraph(strings.Join(cautions, "\n")) + r.closingCaveat()
-}
-
-func (r *AskReport) closingCaveat() string {
-	if !r.endsWithCaveat {
-		return ""
-	}
-	return paragraph(r.caveat)
+	return text + paragraph(strings.Join(cautions, "\n")) + paragraph(r.caveat)
 }
 
 // paragraph sets a text off by a blank line, unless it is empty.
@@ -116,10 +110,10 @@ func paragraph(text string) string {
 }
 
 // checkLocalFit returns what each hospital would find on comparing its patients with the networks.
-func (ask AskOptions) checkLocalFit(r *AskReport) (lines []string) {
-	for i, own := range ask.Tables {
+func checkLocalFit(r *AskReport, c *cohort.Cohort) (lines []string) {
+	for i, own := range c.Tables {
 		for _, line := range localfit.Describe(r.Answers, own) {
-			lines = append(lines, "At "+ask.Names[i]+": "+line)
+			lines = append(lines, "At "+c.Names[i]+": "+line)
 		}
 	}
 

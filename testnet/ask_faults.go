@@ -15,7 +15,7 @@ func (q *questions) countRounds() error {
 	defer q.progress.forgetLoss() // the nodes restart the training
 
 	q.rounds = 0
-	all := protocol.AllOf(len(q.Tables)).Parties()
+	all := protocol.AllOf(q.t.Parties).Parties()
 	work := q.work(1, nil)
 	state, err := work.Start()
 	for ; err == nil; q.rounds++ {

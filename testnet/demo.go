@@ -32,6 +32,8 @@ func (r *manifestReader) trainTask(ctx context.Context, opt Options) (*DemoRepor
 		return nil, err
 	}
 
+	defer s.close()
+
 	report, err := runAndVerify(ctx, s, opt)
 	if report == nil {
 		return nil, err

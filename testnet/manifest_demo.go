@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"consilium/model/analysis"
 	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/testnet/cohort"
@@ -32,29 +31,23 @@ func (m Manifest) Rehearse(ctx context.Context, settings rehearsal.Demo, opt Opt
 		report, err := r.trainProgram(ctx, opt, true)
 		return report.result(), err
 	}
+	return r.ask(ctx, opt)
+}
 
-	ask, err := r.readQuestions(ctx)
-	if err != nil {
-		return rehearsal.Result{}, err
-	}
-	report, err := Ask(ctx, ask, opt)
-	r.printNotes(ask.Cohort)
+// Check returns what would stop [Manifest.Rehearse] before any node starts.
+func (m Manifest) Check(ctx context.Context, settings rehearsal.Demo) error {
+	r := newDemoReader(m, settings)
+	s, err := r.demoScenario(ctx)
 	if err == nil {
-		report.Notes = ask.Notes
-		report.localFit = ask.checkLocalFit(report)
+		s.close()
+		r.printNotes(s.cohort)
 	}
-	if err == nil && settings.EndsWithModel && report.Answers[0].Refused == "" {
-		report.endsWithModel = true
-		report.comparison, err = ask.compareAlone(ctx, report)
-	}
-	return rehearsal.Result{Report: report, Dictionary: ask.Dictionary}, err
+	return err
 }
 
 // demoSettings has what a demo adds to its manifest.
 type demoSettings struct {
 	rehearsal.Demo
-
-	questions analysis.Together // of StudyFile, in its order, which the manifest's map has lost
 
 	command  []string      // replaces the manifest's program, unless it is nil
 	wait     time.Duration // for that program in a round; 0: programWait
@@ -130,13 +123,8 @@ func (r *manifestReader) amendDraft(c *cohort.Cohort) error {
 		}
 		c.Drafted = cohort.Describe(c.Dictionary)
 	}
-	if r.demo.Ordered != nil || r.demo.Numeric != nil {
-		if err := c.SetCoding(r.demo.Ordered, r.demo.Numeric); err != nil {
-			return err
-		}
-	}
 
-	if c.Drafted != "" && !r.demo.IsBrief {
+	if c.Drafted != "" {
 		r.demo.Progressf("Without --dictionary, the variables were inferred from the tables: %s.\n"+
 			"`hospital-node data describe` drafts a file to edit.", c.Drafted)
 	}

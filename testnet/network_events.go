@@ -71,7 +71,7 @@ func (n *network) emit(e Event) {
 	e.trainingRounds = traits.trainingRounds
 	if e.What == RoundDone {
 		e.hospitals = s.names()
-		e.hasLoss = s.curve != nil || traits.isOneNetwork && traits.epsilon == 0
+		e.hasLoss = s.curve != nil || traits.isOneNetwork && s.study.Privacy == nil
 	}
 
 	n.timeline = append(n.timeline, e)

@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"context"
+	"path/filepath"
 	"sync/atomic"
 
 	"github.com/libp2p/go-libp2p/core/connmgr"
@@ -76,8 +77,11 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]
 	}
 	s.workload.hookNode(h, running, &options)
 
-	place := job.Place{Home: n.homes[h.party-1], Roster: c.roster, Self: home.Self, Logger: home.Logger, Together: true}
-	j := job.With(place, s.study, s.workload.work(h.party, home.Logger), s.workload.traits().solvesOnShares)
+	place := job.Place{Home: n.homes[h.party-1], Roster: c.roster, Self: home.Self, Logger: home.Logger}
+	j, err := s.workload.job(ctx, place)
+	if err != nil {
+		return nil, err
+	}
 	o, err := j.Run(ctx, home, options)
 	if o == nil {
 		return nil, err
@@ -127,6 +131,7 @@ func (*inProcessNode) Freeze(bool) {}
 type processRunner struct {
 	program string
 	folder  *folder
+	logs    string // the folder for them
 }
 
 func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]byte, error) {
@@ -146,7 +151,7 @@ func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]b
 	}
 	n.scenario.workload.hookChild(h, &hooks)
 
-	return rig.RunChild(ctx, p.program, p.folder.logFile(h.name), hooks,
+	return rig.RunChild(ctx, p.program, filepath.Join(p.logs, h.name+".log"), hooks,
 		"--home", p.folder.homes[h.party-1], "--roster", c.file, "--study", p.folder.studyFile())
 }
 
@@ -155,11 +160,6 @@ func (s *scenario) runVirtually(ctx context.Context, opt Options) (*network, err
 	if err := s.defaultLinks(); err != nil {
 		return nil, err
 	}
-	remove, err := opt.provideDir() // here, since a run that is abandoned removes nothing
-	if err != nil {
-		return nil, err
-	}
-	defer remove()
 
 	s.realTime = rig.NewRealTime()
 	defer s.realTime.Stop()

@@ -31,7 +31,11 @@ func (e *experiment) savedInputs(seed uint64) (*ManifestSaved, error) {
 	}
 
 	var saved ManifestSaved
-	if s.cohort != nil && s.cohort.Drafted != "" {
+	switch {
+	case s.cohort == nil || s.cohort.Drafted == "":
+	case s.study.Asks():
+		saved.Dictionary = string(s.studyFiles[table.DictionaryFile])
+	default:
 		text, err := s.cohort.SourceDictionary()
 		if err != nil {
 			return nil, err

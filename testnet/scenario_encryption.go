@@ -5,6 +5,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
+	"consilium/node/rounds"
 	"consilium/node/trainer/footprint"
 	"consilium/protocol"
 )
@@ -53,8 +54,8 @@ func longestSum(w workload) footprint.Sum {
 			return footprint.Sum{Length: uint64(length), Limit: uint64(limit)}
 		}
 		length := 2 * max(w.Questions.Next(nil), w.Questions.Weights()) // an exact value takes two words
-		if w.noisy != nil {
-			length = w.noisy.Length()
+		if noisy, is := w.jobs[0].Work.(rounds.NoisyQuestions); is {
+			length = noisy.Ask.Length()
 		}
 		return footprint.Sum{Length: uint64(length), Limit: analysis.Limit}
 	}

@@ -2,11 +2,16 @@ package testnet
 
 import (
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
+	"slices"
 
 	"consilium/internal/base/durable"
 	"consilium/node"
+	"consilium/node/results"
 	"consilium/node/roster"
+	"consilium/node/store"
 	"consilium/paillier"
 	"consilium/testnet/cohort"
 	"consilium/testnet/rig"
@@ -19,10 +24,60 @@ type folder struct {
 	members []rig.Member
 	homes   []string
 	roster  *roster.Roster
+	public  []string // the names of the roster and of the study's files
 }
 
 func (f *folder) rosterFile() string { return filepath.Join(f.dir, "roster.toml") }
 func (f *folder) studyFile() string  { return filepath.Join(f.dir, "study.toml") }
+
+// scratch returns a private temporary folder, which lasts until the scenario is closed. Patients' rows go nowhere else.
+func (s *scenario) scratch() (string, error) {
+	dir, remove, err := durable.ScratchDir("consilium-testnet-*")
+	if err == nil {
+		s.cleanUps = append(s.cleanUps, remove)
+	}
+	return dir, err
+}
+
+// makeHomes gives the scenario its homes.
+func (s *scenario) makeHomes() error {
+	dir, err := s.scratch()
+	if err == nil {
+		s.homes, err = s.writeHomes(dir)
+	}
+	if err != nil {
+		return fmt.Errorf("make the hospitals' homes: %w", err)
+	}
+	return nil
+}
+
+// keep copies into dir what all members know: the roster, the study with its files, a task's model, and the evidence against liars.
+// The rest of a home has patients' rows, or the secrets from which their noise follows. It does nothing if dir is empty.
+func (f *folder) keep(dir string) error {
+	if dir == "" {
+		return nil
+	}
+
+	names := f.public
+	for _, pattern := range []string{"*/" + results.ModelFile, "*/" + store.EvidenceDir + "/*"} {
+		found, _ := fs.Glob(os.DirFS(f.dir), pattern) // it is well formed
+		names = slices.Concat(names, found)
+	}
+
+	for _, name := range names {
+		content, err := os.ReadFile(filepath.Join(f.dir, name))
+		if err == nil {
+			err = os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700)
+		}
+		if err == nil {
+			err = durable.WriteFile(filepath.Join(dir, name), content, 0o600)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 // writeHomes makes the homes with their keys, and the roster that all of them sign.
 func (s *scenario) writeHomes(dir string) (*folder, error) {
@@ -38,6 +93,11 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 	for _, m := range f.members {
 		s.identities = append(s.identities, m.ID)
 		f.homes = append(f.homes, m.Home)
+		if s.liftsRules {
+			if err := rig.LiftRules(m.Home); err != nil {
+				return nil, err
+			}
+		}
 	}
 
 	var key *paillier.ThresholdKey
@@ -61,6 +121,7 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 		files[filepath.Join(dir, name)] = content
 	}
 	for name, content := range files {
+		f.public = append(f.public, filepath.Base(name))
 		if err := durable.WriteFile(name, content, 0o600); err != nil {
 			return nil, err
 		}
@@ -108,7 +169,7 @@ func (s *scenario) tableFiles(dir string) ([]string, error) {
 	case s.files != nil:
 	case s.cohort == nil:
 		return cohort.TaskFiles(s.study, s.names(), s.folder, dir)
-	case s.cohort.Tables == nil:
+	case s.cohort.Tables == nil: // the homes import their tables, or a program finds its data
 		s.files = make([]string, len(s.hospitals))
 	default:
 		s.files, err = s.cohort.WriteTables(dir)

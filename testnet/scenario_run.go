@@ -3,17 +3,13 @@ package testnet
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"log/slog"
-	"path/filepath"
 	"time"
-
-	"consilium/internal/base/durable"
 )
 
 // Options say how a testnet runs, independently of its scenario.
 type Options struct {
-	Dir     string       // where the homes go, and stay; empty for a folder that is removed
+	Dir     string       // keeps the study, the roster, the logs and what [folder.keep] names; empty keeps nothing
 	Program string       // hospital-node itself, for mode process; empty for the one on the PATH
 	Logger  *slog.Logger // may be nil
 	Tell    func(Event)  // receives events while it runs; may be nil
@@ -29,27 +25,10 @@ func (opt Options) withDefaults() Options {
 	return opt
 }
 
-// provideDir sets Dir to a temporary folder if it is empty. The returned function removes only such a folder.
-func (opt *Options) provideDir() (remove func(), err error) {
-	if opt.Dir != "" {
-		return func() {}, nil
-	}
-	opt.Dir, remove, err = durable.ScratchDir("consilium-testnet-*")
-	return remove, err
-}
-
 // runAndVerify runs a scenario to its end and verifies it. Once the hospitals have started it also returns a report with an error, as far
-// as the run went. However it ends, it leaves nothing but the files in opt.Dir.
+// as the run went.
 func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error) {
 	started := time.Now()
-	if s.mode == Process { // the verifier may read the homes
-		remove, err := opt.provideDir()
-		if err != nil {
-			return nil, err
-		}
-		defer remove()
-	}
-
 	x, isProgram := s.workload.(*programTraining)
 	if isProgram {
 		audited, err := x.audit(ctx)
@@ -90,30 +69,32 @@ func runAndVerify(ctx context.Context, s *scenario, opt Options) (*Report, error
 }
 
 // run runs the hospitals. The network has what they did, also with an error. It is nil if they did not start.
-func (s *scenario) run(ctx context.Context, opt Options) (*network, error) {
+func (s *scenario) run(ctx context.Context, opt Options) (_ *network, err error) {
 	if s.mode == Sim {
 		n := newNetwork(s, opt.withDefaults())
 		return n, n.simulate(ctx)
 	}
+
+	if s.homes == nil {
+		if err := s.makeHomes(); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.homes.keep(opt.Dir); err != nil {
+		return nil, err
+	}
+	defer func() { err = cmp.Or(err, s.homes.keep(opt.Dir)) }()
+
 	if s.mode == Virtual {
 		return s.runVirtually(ctx, opt)
 	}
 	return s.runOn(ctx, opt, onLoopback())
 }
 
-// runOn runs real nodes.
+// runOn runs real nodes from the homes.
 func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*network, error) {
 	opt = opt.withDefaults()
-	remove, err := opt.provideDir()
-	if err != nil {
-		return nil, err
-	}
-	defer remove()
-	f, err := s.writeHomes(opt.Dir)
-	if err != nil {
-		return nil, fmt.Errorf("make the hospitals' homes: %w", err)
-	}
-
+	f := s.homes
 	n := newNetwork(s, opt)
 	n.committee.roster = f.roster
 	n.committee.file = f.rosterFile()
@@ -121,13 +102,10 @@ func (s *scenario) runOn(ctx context.Context, opt Options, where runner) (*netwo
 	n.runner = where
 	s.workload.attach(n, f)
 	if s.mode == Process {
-		n.runner = &processRunner{program: opt.Program, folder: f}
+		n.runner = &processRunner{program: opt.Program, folder: f, logs: cmp.Or(opt.Dir, f.dir)}
 	}
 	if err := n.run(ctx); err != nil {
 		return n, err
 	}
 	return n, n.collectEvidence(f)
 }
-
-// logFile returns the log of a hospital's process.
-func (f *folder) logFile(name string) string { return filepath.Join(f.dir, name+".log") }

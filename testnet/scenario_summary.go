@@ -43,11 +43,9 @@ func (s *scenario) describeRounds(subject, dropouts string) string {
 		return strings.Join(lines, "\n")
 	}
 
-	rehearsed := *s.study
-	rehearsed.Privacy = cmp.Or(rehearsed.Privacy, privacyOf(s.workload.traits().epsilon))
 	threshold := s.workload.threshold()
 	// threshold hospitals reconstruct a secret, and one fewer learn nothing.
-	lines = append(lines, rehearsed.Secrecy(s.t, threshold, threshold-1))
+	lines = append(lines, s.study.Secrecy(s.t, threshold, threshold-1))
 	if s.key != nil {
 		lines = append(lines, s.key.Describe()+".")
 	}

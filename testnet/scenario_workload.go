@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"log/slog"
 	"time"
@@ -19,6 +20,8 @@ import (
 type workload interface {
 	// work returns a hospital's part in each round. logger is nil when the verifier recomputes that part.
 	work(p protocol.Party, logger *slog.Logger) rounds.Work
+	// job returns what a node in this process runs, each time it starts.
+	job(ctx context.Context, place job.Place) (*job.Job, error)
 	// lastRound returns the highest number that the last round can have.
 	lastRound() uint64
 	// traits says how the network has to run the study.
@@ -62,13 +65,16 @@ type traits struct {
 	testLoss       *float64      // the latest of that network, or nil
 	mayEndEarly    bool          // before lastRound
 	waitsForAll    bool          // no round passes while a hospital is away
-	solvesOnShares bool          // the nodes solve regressions on secret shares, without rounds
-	epsilon        float64       // of differential privacy, if the scenario's study does not state it
 	computeTime    time.Duration // that a hospital may spend on an update, beyond the usual timeouts
 }
 
 // aggregation has the defaults of a workload: rounds of secure aggregation that tolerate dropouts.
 type aggregation struct{ *scenario }
+
+func (a aggregation) job(_ context.Context, place job.Place) (*job.Job, error) {
+	place.Together = true
+	return job.With(place, a.study, a.workload.work(place.Self, place.Logger)), nil
+}
 
 func (aggregation) traits() traits { return traits{} }
 

@@ -26,6 +26,7 @@ type Sums struct {
 // Run returns the last state, which all hospitals must reach, and the largest difference between an opened sum and the plain one.
 func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64, err error) {
 	sc := newScenario(cohort.NoTables(len(s.Works)).Names, s.Study.Scheme)
+	defer sc.close()
 	sc.name = s.Study.Name
 	sc.workload = givenWorks{aggregation{sc}, s.Works}
 	if err := sc.makeStudy(len(s.Works), s.Study, func(string) ([]byte, error) { return nil, errors.New("no task file") }); err != nil {

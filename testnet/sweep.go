@@ -14,6 +14,8 @@ import (
 
 	"consilium/internal/base/workdir"
 	"consilium/model/nnetcall"
+	"consilium/node/job"
+	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/protocol"
@@ -277,11 +279,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 
 	switch w := s.workload.(type) {
 	case *questions:
-		learner := sweep.NewQuestions(w.Questions, w.Tables)
-		learner.Noisy = w.noisy
-		learner.Private = w.private
-		learner.Helpers = w.Last(len(w.Helpers))
-		f.Learner = learner
+		f.Learner = sweep.NewQuestions(convert(s.jobs, func(j *job.Job) rounds.Work { return j.Work }), len(s.study.Helpers))
 		if w.Questions.IsAdaptive() {
 			f.Warnings = append(f.Warnings, "Nobody is held back: each patient is scored as if left out of the training. "+
 				"Training alone and pooled training use the same method without noise.")

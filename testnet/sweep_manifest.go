@@ -64,7 +64,7 @@ func newTiming(m Manifest, file input.File) *sweep.Timing {
 // as it was: its seed does not reach an nnet, and its program scores only the kept model.
 func (m *Manifest) isSavedByFirstRelease() bool { return m.Replay != nil && m.Replay.Release == "" }
 
-// seedsNetworks reports whether the manifest's seed draws the initial weights and the test patients of an nnet.
+// seedsNetworks reports whether the manifest's seed draws the initial weights of an nnet.
 func (m *Manifest) seedsNetworks() bool { return m.timedKey() != "" && !m.isSavedByFirstRelease() }
 
 // withSeed returns the manifest of one seed.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"consilium/internal/base/words"
 	"consilium/protocol"
 	"consilium/testnet/sweep"
 )
@@ -42,8 +43,11 @@ func withChoice(m Manifest, c sweep.Choice) Manifest {
 func (e *experiment) plan(c sweep.Choice) error {
 	isCompared := c != sweep.Choice{}
 	err := e.checkSimulable()
-	if err == nil && isCompared {
-		_, err = e.scenarioOf(e.Study.Seed)
+	if err == nil && (isCompared || e.Study.Analysis != nil) {
+		var s *scenario
+		if s, err = e.scenarioOf(e.Study.Seed); err == nil {
+			err = checkCount(s)
+		}
 	}
 	if err == nil {
 		e.files, err = e.digestFiles()
@@ -53,4 +57,32 @@ func (e *experiment) plan(c sweep.Choice) error {
 		return fmt.Errorf("%s: %w", c, err)
 	}
 	return err
+}
+
+// countMargin is the multiple of the least number of patients that a sweep asks for. Closer to it, the noise of the count would leave many
+// runs without a model.
+const countMargin = 1.25
+
+// checkCount refuses to sweep a network with adaptive = TRUE over too few patients.
+func checkCount(s *scenario) error {
+	q, asks := s.workload.(*questions)
+	if !asks || !q.Questions.IsAdaptive() {
+		return nil
+	}
+
+	patients := 0
+	for _, rows := range s.cohort.Tables {
+		patients += min(rows.CountPatients(nil), q.Questions[0].Uses(rows).Rows)
+	}
+	least := q.private.MinPatients()
+	if float64(patients) >= countMargin*float64(least) {
+		return nil
+	}
+
+	why := "for the count to pass in every run. The study itself would probably give a model"
+	if patients < least {
+		why = "for its noise. The study itself would probably end after its count, without a model"
+	}
+	return fmt.Errorf("the private training cannot be swept, because the patients are too few %s: it needs about %s patients, and has %s.\n"+
+		"--exact trains without noise, but any member may then reconstruct a patient", why, words.Thousands(least), words.Thousands(patients))
 }

@@ -6,48 +6,44 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/draft"
 	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/model/curve"
 	"consilium/model/nnetcall"
+	"consilium/model/outcome"
 	reports "consilium/model/report"
 	"consilium/node/job"
 	"consilium/node/results"
 	"consilium/testnet"
 )
 
-// runAsk puts questions to hospitals on this machine, and prints the verdict after their answers.
-func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v verdict) (any, error) {
+// liftAdvice follows a refusal by a disclosure rule.
+const liftAdvice = "A study of these tables would be refused in the same way. To rehearse without the disclosure rules, add --lift-rules."
+
+// runAsk puts questions to hospitals on this machine, and repeats the warnings after their answers. model is that of --outcome, or nil.
+func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, model *outcome.Model, warnings []string) (any, error) {
 	page := reports.Page{Name: m.Study.Name, Population: m.Study.Population}
-	if d.kind != fileKind { // a study file is asked under the disclosure rules
+	if d.kind != fileKind {
 		page.Name = cmp.Or(d.keys.Name, "Demonstration")
-		printNoRulesNotice(a)
 	}
 
-	d.demo.Forecast = v.forecast
-	d.demo.EndsWithModel = d.kind == outcomeKind && !a.JSON
-	d.demo.Reseeded = d.reseededCommand()
+	d.demo.EndsWithModel = model != nil && !a.JSON
+	d.demo.Reseeded = d.reseededCommand(model)
 	result, err := d.runDemo(ctx, a, m, testnetProgress(a).Event)
-	if d.demo.IsBrief {
-		d.remarkOnColumns(a)
-	}
 	if err != nil {
 		return nil, err
 	}
 	answers := result.Report.(*testnet.AskReport)
 	answers.Replay = d.replayCommand()
-	answers.Notes = slices.Concat(answers.Notes, v.remarks, v.warnings)
-	if v.consent != "" {
-		answers.Notes = append(answers.Notes, v.consent)
-	}
+	answers.Notes = slices.Concat(answers.Notes, warnings)
 	page.Hospitals = answers.Hospitals
 	page.Dictionary = result.Dictionary
 	page.Answers = answers.Answers
@@ -61,14 +57,16 @@ func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v ve
 		for _, answer := range answers.Answers {
 			studycmd.PrintMethod(a, answer.NoteFacts.OnMethod(), answer.Glance)
 		}
-		nextStep := ""
-		if d.kind == outcomeKind && answers.Answers[0].Model != nil {
-			nextStep = "\n" + d.describeNextStep()
+		a.WarnAll(warnings)
+		if model != nil && answers.Answers[0].Model != nil {
+			a.Printf("\n%s", d.describeNextStep())
 		}
-		v.print(a, nextStep)
 
 		// If some questions were refused, the command fails, although the other answers are printed and saved.
 		if without := job.Unanswered(answers.Answers); without != nil {
+			if answers.BreaksRule {
+				without = fmt.Errorf("%w\n%s", without, liftAdvice)
+			}
 			err = cli.WithKind(without, cli.KindRefused)
 		}
 	}
@@ -77,15 +75,15 @@ func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, v ve
 
 // reseededCommand returns the demo of --outcome as a call with another seed, which --seed does not reach. It returns "" without trained
 // hidden units, where every seed ends in the same optimum.
-func (d *design) reseededCommand() string {
-	if d.resolved == nil {
+func (d *design) reseededCommand(m *outcome.Model) string {
+	if m == nil {
 		return ""
 	}
-	if call, _ := nnetcall.Read(d.resolved.Call.Text); !call.Has("hidden") || call.Has("seed") || d.isAdaptive() {
+	if call, _ := nnetcall.Read(m.Call.Text); !call.Has("hidden") || call.Has("seed") || call.IsTrue("adaptive") {
 		return ""
 	}
 
-	call := nnetcall.With(d.resolved.Call.Text, nnetcall.Option{Name: "seed", Value: "2"})
+	call := nnetcall.With(m.Call.Text, nnetcall.Option{Name: "seed", Value: "2"})
 	flags := typedFlags(d.flags, strings.Fields("json quiet verbose out outcome inputs without model rounds rate decay test-fraction")...)
 	return strings.Join(slices.Concat([]string{d.path()}, cli.QuoteAll(d.tables), flags, []string{"--ask", words.Shell(call)}), " ")
 }
@@ -130,26 +128,7 @@ func unpackStudy(from io.Reader) (folder string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return writeTemporaryStudy(files)
-}
-
-// writeTemporaryStudy writes a study's files into a new folder, which the caller removes.
-func writeTemporaryStudy(files map[string][]byte) (folder string, err error) {
-	if folder, err = os.MkdirTemp("", "consilium-study-*"); err != nil {
-		return "", err
-	}
-	for name, text := range files {
-		if filepath.Base(name) != name {
-			err = cli.BadInput(fmt.Errorf("the file name %q has a folder in it: a study's files must be in the same folder as "+
-				"the study file", name))
-		} else {
-			err = os.WriteFile(filepath.Join(folder, name), text, 0o600)
-		}
-		if err != nil {
-			return "", errors.Join(err, os.RemoveAll(folder))
-		}
-	}
-	return folder, nil
+	return draft.WriteTemporary(files)
 }
 
 // saveAnswers writes the same files as run, and how the answers were computed.

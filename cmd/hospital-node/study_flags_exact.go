@@ -65,15 +65,6 @@ func (d *design) makeOutcomePrivate() error {
 	return d.flags.Set("privacy", defaultEpsilon)
 }
 
-// checkPrivateAmong refuses a private --outcome between two hospitals, which open no sum to which noise could be added.
-func (d *design) checkPrivateAmong(hospitals int) error {
-	if hospitals == 2 && d.isAdaptive() {
-		return cli.BadInput(errors.New("--outcome trains with differential privacy, which needs at least three hospitals: between two, " +
-			"add --exact, which has no noise"))
-	}
-	return nil
-}
-
 // remarkOnChoice tells a rehearsal of the study with the keys s what its proposal will need.
 func (d *design) remarkOnChoice(a *cli.App, s study.Study) {
 	switch {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"strconv"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/draft"
 	"consilium/cmd/hospital-node/internal/programcmd"
 	"consilium/internal/base/words"
 	"consilium/model/nnetcall"
@@ -22,14 +22,12 @@ import (
 func (d *design) study() (study.Study, error) {
 	s := d.keys
 	s.Complete = study.CompleteKey(d.complete)
-	if d.epsilon != 0 {
-		s.Privacy = &study.Privacy{Epsilon: d.epsilon}
-	}
+	s.Privacy = d.privacy()
 
 	var err error
 	switch d.kind {
 	case askKind, outcomeKind:
-		s.Analysis = study.NumberedQuestions(d.calls())
+		s.Analysis = study.TitledQuestions(d.request().Calls())
 	case programKind:
 		s.Rounds = d.rounds
 		s.External, err = d.programKeys()
@@ -37,6 +35,44 @@ func (d *design) study() (study.Study, error) {
 		d.setTaskKeys(&s)
 	}
 	return s, err
+}
+
+func (d *design) privacy() *study.Privacy {
+	if d.epsilon == 0 {
+		return nil
+	}
+	return &study.Privacy{Epsilon: d.epsilon}
+}
+
+// request returns what the flags say about a study on tables.
+func (d *design) request() draft.Request {
+	r := draft.Request{
+		Label:          kindLabels[d.kind],
+		Keys:           d.keys,
+		Complete:       d.complete,
+		Outcome:        d.outcome,
+		Inputs:         d.inputs,
+		Without:        d.without,
+		HasHiddenLayer: d.model == "mlp",
+		Options:        d.networkOptions(),
+	}
+	r.Keys.Privacy = d.privacy()
+	r.Keys.Task = ""                                        // which only has the patients
+	r.Keys.Hybrid = r.Keys.Hybrid && d.sweep.schemes == nil // it belongs to one scheme of the list
+
+	for _, call := range d.questions {
+		r.Questions = append(r.Questions, d.keepOptimiser(nnetcall.With(call, r.Options...)))
+	}
+	return r
+}
+
+// draftTables returns what the flags say about a rehearsal's tables, which are in these files.
+func (d *design) draftTables(files []string) draft.Tables {
+	return draft.Tables{
+		Files: files, Task: d.keys.Task, Data: d.data, Hospitals: d.hospitals,
+		Split: d.split, Encoding: d.encoding, Answers: d.answers, Seed: d.seed,
+		Levels: d.demo.Levels, Ordered: d.ordered, Numeric: d.numeric,
+	}
 }
 
 func (d *design) setTaskKeys(s *study.Study) {
@@ -85,19 +121,6 @@ func (d *design) networkOptions() (options []nnetcall.Option) {
 	return options
 }
 
-// calls returns the questions, with the options that flags give to each nnet.
-func (d *design) calls() []string {
-	if d.kind == outcomeKind {
-		return []string{d.outcomeCall().Text}
-	}
-
-	calls := slices.Clone(d.questions)
-	for i, call := range calls {
-		calls[i] = d.keepOptimiser(nnetcall.With(call, d.networkOptions()...))
-	}
-	return calls
-}
-
 // keepOptimiser keeps --rate from changing a network's optimiser. On secret shares there is only one.
 func (d *design) keepOptimiser(call string) string {
 	if !d.given("rate") || d.keys.Reveal == study.RevealAnswer {
@@ -106,25 +129,26 @@ func (d *design) keepOptimiser(call string) string {
 	return nnetcall.KeepAdam(call)
 }
 
-// manifest returns the rehearsal that demo and sim run.
-func (d *design) manifest() (m testnet.Manifest, err error) {
+// manifest returns the rehearsal on the tables in some files.
+func (d *design) manifest(files []string) (m testnet.Manifest, err error) {
 	m = testnet.Manifest{Hospitals: d.hospitals, Data: d.data, Encoding: d.encoding, Split: d.split, Dropouts: d.dropouts, Faults: d.faults}
 	m.Answers = d.answers
+	m.LiftRules = d.liftsRules
 	if d.command == sweepCommand {
 		m.Away = d.sweep.away
 		m.Runs = d.sweep.runs
 		m.Step, m.Outage = d.sweep.timing()
 	}
 
-	switch count := len(d.tables); {
+	switch count := len(files); {
 	case count == 1:
-		m.Data = d.tables[0]
+		m.Data = files[0]
 	case count > 1 && d.hospitals != 0 && d.hospitals != count:
 		return m, fmt.Errorf("--hospitals is %d, but there are %d tables: leave --hospitals out, or give a single table to partition",
 			d.hospitals, count)
 	case count > 1:
 		m.Hospitals = 0
-		for _, table := range d.tables {
+		for _, table := range files {
 			m.Members = append(m.Members, testnet.ManifestHospital{Data: table})
 		}
 	}
@@ -174,4 +198,15 @@ func (d *design) readStudyFile(flags study.Study) (study.Study, error) {
 	flags.Task = cmp.Or(s.Task, flags.Task)
 	err = study.Override(&s, flags)
 	return s, err
+}
+
+// withDraft returns a manifest that has the questions and the dictionary of a draft.
+func withDraft(m testnet.Manifest, f *draft.Folder) testnet.Manifest {
+	m.Study.Analysis = f.Keys.Analysis
+	m.Study.Complete = f.Keys.Complete
+	m.Study.Reveal = f.Keys.Reveal
+	if f.Dictionary.IsDrafted {
+		m.Saved = &testnet.ManifestSaved{Dictionary: string(f.Dictionary.Text)}
+	}
+	return m
 }

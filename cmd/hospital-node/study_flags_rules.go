@@ -312,7 +312,7 @@ func (d *design) withoutDraws() string {
 	switch {
 	case d.command != proposeCommand || d.kind == programKind:
 		return ""
-	case d.isAdaptive():
+	case d.request().IsAdaptive():
 		return "the private method of --outcome draws only secret noise"
 	}
 	return d.withoutNetwork("seed")()

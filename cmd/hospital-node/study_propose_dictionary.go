@@ -9,7 +9,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/datacmd"
-	"consilium/internal/base/account"
+	"consilium/cmd/hospital-node/internal/draft"
 	"consilium/internal/base/words"
 	"consilium/model/outcome"
 	"consilium/model/table"
@@ -21,100 +21,21 @@ import (
 
 // proposedDictionary is the dictionary of a study that flags describe.
 type proposedDictionary struct {
-	text    []byte // nil for a program that finds its own data
-	isGiven bool   // by --dictionary or as the home's own, rather than taken from a study
-	origin  string // completes "The dictionary is"
+	draft.Dictionary
+	origin string // completes "The dictionary is"
 
 	lost     []string // the inputs of an earlier model for whose sake it has replaced the default
 	replaced string   // the origin of that default
-
-	// A person has to read the parts that come from the hospital's table before they are sent.
-	isDrafted bool
-	leftOut   []table.LeftOut // the columns that the draft lacks
-	added     []string        // the variables that were drafted into an existing dictionary
-}
-
-// givenDictionary reads the file of --dictionary.
-func givenDictionary(file string) (proposedDictionary, error) {
-	text, err := readDictionaryFile(file)
-	return proposedDictionary{text: text, isGiven: true, origin: file}, err
-}
-
-// readDictionaryFile returns the text of a valid dictionary.
-func readDictionaryFile(file string) ([]byte, error) {
-	text, err := account.ReadFile(file)
-	if err == nil {
-		_, err = table.ParseDictionary(text)
-	}
-	if err != nil {
-		return nil, cli.BadInput(fmt.Errorf("--dictionary %s: %w", words.Shell(file), err))
-	}
-	return text, nil
-}
-
-// onlyInputsRemark marks a dictionary that would silently narrow a later model of all columns.
-const onlyInputsRemark = "# Only the outcome and the columns of --inputs are listed.\n"
-
-// draftDictionary drafts a dictionary from one hospital's table. Its names are in lower case, unless it keeps the columns' spelling.
-func (d *design) draftDictionary(ctx context.Context, own table.Mapping, keepsSpelling bool) (proposedDictionary, error) {
-	if d.needsHeaders() {
-		d.readOutcome(cohort.Headers(ctx, &own))
-	}
-
-	given := own.Options
-	own.Options = outcome.DraftOptions(d.calls())
-	own.Options.Loaded = given.Loaded
-	own.Options.Refuses = given.Refuses
-	own.Options.KeepsSpelling = keepsSpelling
-	own.Options.Named = cohort.NamesIn(d.calls())
-	own.Options.LeavesMargin = d.epsilon == 0
-	if d.isAdaptive() && d.inputs != nil { // ε does not cover the dictionary, so it has no more than the study needs
-		own.Options.Selects = func(all *table.Dictionary, left []table.LeftOut) []string {
-			columns := slices.Concat(d.outcomeExpr().Names(), d.namedInputs(), d.completeNames())
-			return outcome.Data{Dictionary: all, LeftOut: left}.Used(columns)
-		}
-	}
-	draft, err := table.Describe(ctx, &own, nil)
-	if err != nil {
-		return proposedDictionary{}, cli.BadInput(err)
-	}
-	if own.Options.Selects != nil {
-		draft.Dictionary = onlyInputsRemark + draft.Dictionary
-	}
-	return proposedDictionary{
-		text:      []byte(draft.Dictionary),
-		origin:    "drafted from this hospital's table",
-		isDrafted: true,
-		leftOut:   draft.LeftOut,
-	}, nil
-}
-
-// read returns the proposer's own table under this dictionary, which is that of the folder. There is no table if own is nil or cannot be
-// read. The node reports that, and whatever a person has to decide.
-func (p proposedDictionary) read(ctx context.Context, f *studyFolder, own *table.Mapping) outcome.Data {
-	data := outcome.Data{Dictionary: f.dictionary, IsGiven: p.isGiven, LeftOut: p.leftOut}
-	if own == nil {
-		return data
-	}
-	rows, report, err := table.Open(ctx, own, f.dictionary)
-	if err != nil {
-		return data
-	}
-
-	data.Tables = []*table.Table{rows}
-	if !p.isDrafted {
-		data.LeftOut = cohort.UnusedColumns(report)
-	}
-	return data
+	added    []string // the variables that were drafted into an existing dictionary, which a person has to read
 }
 
 // findDictionary returns the study's dictionary, and says where it comes from.
 func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, error) {
 	d, err := p.defaultDictionary(ctx)
-	if err == nil && p.design.kind == outcomeKind && !d.isGiven && !d.isDrafted {
+	if err == nil && p.design.kind == outcomeKind && !d.IsGiven && !d.IsDrafted {
 		d, err = p.keepInputs(ctx, d)
 	}
-	if err == nil && d.text != nil {
+	if err == nil && d.Text != nil {
 		p.app.Progressf("The dictionary is %s.", d.origin)
 	}
 	return d, err
@@ -124,7 +45,8 @@ func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, 
 // without a table gets none, nor does one that reads a folder.
 func (p *flagProposal) defaultDictionary(ctx context.Context) (proposedDictionary, error) {
 	if file := p.design.keys.Dictionary; file != "" {
-		return givenDictionary(file)
+		given, err := draft.ReadDictionary(file)
+		return proposedDictionary{Dictionary: given, origin: file}, err
 	}
 	if p.design.kind == programKind && p.Folder() != "" {
 		return proposedDictionary{}, nil
@@ -133,27 +55,27 @@ func (p *flagProposal) defaultDictionary(ctx context.Context) (proposedDictionar
 	own := filepath.Join(p.Home, table.DictionaryFile)
 	known, err := service.NewClient(p.Home).Dictionary(ctx)
 	if err != nil || cli.IsRegularFile(own) && len(known) > 0 {
-		return proposedDictionary{text: known, isGiven: true, origin: own}, err
+		return proposedDictionary{Dictionary: draft.Dictionary{Text: known, IsGiven: true}, origin: own}, err
 	}
 	if latest := p.studies.LatestApproved(p.canLendDictionary); latest != nil {
 		return dictionaryOf(latest), nil
 	}
 	if len(known) > 0 || p.design.kind == programKind && tables.None(p.Home) {
-		return proposedDictionary{text: known, origin: "that of the latest study"}, nil
+		return proposedDictionary{Dictionary: draft.Dictionary{Text: known}, origin: "that of the latest study"}, nil
 	}
 	return p.draftFromTable(ctx, false)
 }
 
 // canLendDictionary reports whether a study's dictionary has the columns and the ranges that the design needs.
 func (p *flagProposal) canLendDictionary(e *catalogue.Entry) bool {
-	if p.design.inputs == nil && bytes.Contains(e.Dictionary(), []byte(onlyInputsRemark)) {
+	if p.design.inputs == nil && bytes.Contains(e.Dictionary(), []byte(draft.OnlyInputsRemark)) {
 		return false
 	}
-	return p.design.isAdaptive() || !catalogue.LacksRanges(e.Study.Spec.Variables())
+	return p.request.IsAdaptive() || !catalogue.LacksRanges(e.Study.Spec.Variables())
 }
 
 func dictionaryOf(e *catalogue.Entry) proposedDictionary {
-	return proposedDictionary{text: e.Dictionary(), origin: "that of the study " + e.String()}
+	return proposedDictionary{Dictionary: draft.Dictionary{Text: e.Dictionary()}, origin: "that of the study " + e.String()}
 }
 
 func (p *flagProposal) draftFromTable(ctx context.Context, keepsSpelling bool) (proposedDictionary, error) {
@@ -165,23 +87,25 @@ func (p *flagProposal) draftFromTable(ctx context.Context, keepsSpelling bool) (
 	if err := datacmd.WithholdRefused(own, p.Home); err != nil {
 		return proposedDictionary{}, err
 	}
-	return p.design.draftDictionary(ctx, *own, keepsSpelling)
+	own.Options.KeepsSpelling = keepsSpelling
+	drafted, err := p.request.DraftDictionary(ctx, *own, "")
+	return proposedDictionary{Dictionary: drafted, origin: "drafted from this hospital's table"}, err
 }
 
 // addOwnColumns returns the dictionary with a drafted variable for each column of the hospital's table that the questions name in vain. It
 // reports false if there is no such column.
 func (p *flagProposal) addOwnColumns(ctx context.Context) (wider proposedDictionary, found bool) {
-	draft, err := p.draftFromTable(ctx, false)
+	drafted, err := p.draftFromTable(ctx, false)
 	if err != nil {
 		return wider, false
 	}
-	all, err := table.ParseDictionary(draft.text)
+	all, err := table.ParseDictionary(drafted.Text)
 	if err != nil {
 		return wider, false
 	}
 
 	wider = p.dictionary
-	for _, name := range p.design.unknownNames(p.folder.dictionary) {
+	for _, name := range p.request.UnknownNames(p.folder.Data.Dictionary) {
 		if v := all.Called(name); v != nil {
 			wider.added = words.Add(wider.added, v.Name)
 		}
@@ -190,9 +114,9 @@ func (p *flagProposal) addOwnColumns(ctx context.Context) (wider proposedDiction
 	// The dictionary's own spellings of a missing value stay as they are, so that its variables are read as before.
 	added := &table.Dictionary{Variables: all.Only(wider.added).Variables}
 	for i, v := range added.Variables {
-		added.Variables[i].Missing = slices.Concat(v.Missing, outcome.Except(all.Missing, p.folder.dictionary.Missing))
+		added.Variables[i].Missing = slices.Concat(v.Missing, outcome.Except(all.Missing, p.folder.Data.Dictionary.Missing))
 	}
 	text, err := (&cohort.Cohort{Dictionary: added}).SourceDictionary()
-	wider.text = slices.Concat(wider.text, []byte("\n"), text)
+	wider.Text = slices.Concat(wider.Text, []byte("\n"), text)
 	return wider, err == nil && wider.added != nil
 }

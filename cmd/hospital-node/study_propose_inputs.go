@@ -16,7 +16,7 @@ import (
 // keepInputs returns the default dictionary, unless that lacks inputs of the latest approved model of the same outcome. Then it returns
 // that model's dictionary, since a second model with other ranges or levels could expose the patients whom the two read differently.
 func (p *flagProposal) keepInputs(ctx context.Context, latest proposedDictionary) (proposedDictionary, error) {
-	current, err := table.ParseDictionary(latest.text)
+	current, err := table.ParseDictionary(latest.Text)
 	if err != nil { // the study reports that
 		return latest, nil
 	}
@@ -28,9 +28,11 @@ func (p *flagProposal) keepInputs(ctx context.Context, latest proposedDictionary
 			return false
 		}
 		if _, tried := models[string(e.Dictionary())]; !tried {
-			folder, m := p.rewrite(ctx, *p.design, e.Dictionary())
-			folder.remove()
-			models[string(e.Dictionary())] = m
+			models[string(e.Dictionary())] = nil
+			if folder := p.rewrite(ctx, e.Dictionary()); folder != nil {
+				folder.Remove()
+				models[string(e.Dictionary())] = folder.Model
+			}
 		}
 		inputs, isSameOutcome = sharedInputs(e, models[string(e.Dictionary())])
 		return isSameOutcome

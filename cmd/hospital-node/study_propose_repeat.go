@@ -8,33 +8,32 @@ import (
 	"reflect"
 	"slices"
 
+	"consilium/cmd/hospital-node/internal/draft"
 	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/strict"
 	"consilium/internal/base/words"
-	"consilium/model/outcome"
 	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/study/catalogue"
-	"consilium/node/tables"
 )
 
 // The node recognises a repeated request by its files. Flags can give other files than the first time, because they take the dictionary of
 // the latest study, and pack their program again.
 
-// findRepeated returns the latest study that the typed design has given, or nil.
-func (p *flagProposal) findRepeated(ctx context.Context, typed design) *catalogue.Entry {
-	rewritten := map[string]*studyFolder{string(p.dictionary.text): p.folder} // by dictionary
+// findRepeated returns the latest study that the flags have given, or nil.
+func (p *flagProposal) findRepeated(ctx context.Context) *catalogue.Entry {
+	rewritten := map[string]*draft.Folder{string(p.dictionary.Text): p.folder} // by dictionary
 	for _, e := range slices.Backward(p.studies.Entries) {
-		isSameDictionary := bytes.Equal(e.Dictionary(), p.dictionary.text)
+		isSameDictionary := bytes.Equal(e.Dictionary(), p.dictionary.Text)
 		if !e.Answers(catalogue.Request{Ask: true, Again: p.Again}) || !isSameDictionary && !p.outlivesDictionary(e) {
 			continue
 		}
 
 		folder, tried := rewritten[string(e.Dictionary())]
 		if !tried {
-			folder, _ = p.rewrite(ctx, typed, e.Dictionary())
+			folder = p.rewrite(ctx, e.Dictionary())
 			rewritten[string(e.Dictionary())] = folder
-			defer folder.remove()
+			defer folder.Remove()
 		}
 
 		// With another dictionary the program was tried on other variables, so only its sources can be compared. They have to do for a
@@ -43,7 +42,7 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) *catalogu
 		if !isSameDictionary || p.isRandom && e.Study.Spec.Privacy != nil {
 			needed = catalogue.SameSources
 		}
-		if folder != nil && folder.wasProposedAs(e, needed) {
+		if folder != nil && wasProposedAs(folder, e, needed) {
 			return e
 		}
 	}
@@ -53,8 +52,8 @@ func (p *flagProposal) findRepeated(ctx context.Context, typed design) *catalogu
 // outlivesDictionary reports whether a study still answers its line, although the default dictionary is another by now. A changed
 // definition alone is taken for a correction, and gives a new study.
 func (p *flagProposal) outlivesDictionary(e *catalogue.Entry) bool {
-	current, earlier := p.folder.dictionary, e.Study.Spec.Variables()
-	if p.Again || p.dictionary.isGiven || current == nil || earlier == nil {
+	current, earlier := p.folder.Data.Dictionary, e.Study.Spec.Variables()
+	if p.Again || p.dictionary.IsGiven || current == nil || earlier == nil {
 		return false
 	}
 
@@ -65,13 +64,13 @@ func (p *flagProposal) outlivesDictionary(e *catalogue.Entry) bool {
 
 // resend returns a stored study by proposing its own files.
 func (p *flagProposal) resend(ctx context.Context, e *catalogue.Entry) (*studycmd.Report, error) {
-	if !bytes.Equal(e.Dictionary(), p.dictionary.text) {
+	if !bytes.Equal(e.Dictionary(), p.dictionary.Text) {
 		p.app.Progressf("This command was first given with another dictionary.")
-	} else if p.design.resolved != nil {
+	} else if p.folder.Model != nil {
 		p.explain()
 	}
 
-	if p.folder.program != nil {
+	if p.folder.Program != nil {
 		return p.sendWithBlobs(ctx, e.Study.Proposal.Files)
 	}
 	return studycmd.ProposeOnce(ctx, p.app, p.Flags, e.Study.Proposal.Files)
@@ -101,38 +100,34 @@ func extends(d, earlier *table.Dictionary) bool {
 		reflect.DeepEqual(d.Populations, earlier.Populations)
 }
 
-// rewrite returns a copy of the study's folder under another dictionary, with the model of --outcome. It returns nil if the
-// design needs variables that this dictionary lacks.
-func (p *flagProposal) rewrite(ctx context.Context, typed design, dictionary []byte) (*studyFolder, *outcome.Model) {
-	folder, err := newStudyFolder(dictionary)
+// rewrite returns a copy of the study's folder under another dictionary, or nil if the flags need variables that this dictionary lacks.
+func (p *flagProposal) rewrite(ctx context.Context, dictionary []byte) *draft.Folder {
+	folder, err := draft.New(draft.Dictionary{Text: dictionary})
 	if err != nil {
-		return nil, nil
+		return nil
 	}
 
-	var own *table.Mapping
-	if typed.kind == programKind {
-		folder.program = p.folder.program
-		err = os.WriteFile(filepath.Join(folder.path, packedProgramFile), folder.program.Encode(), 0o600)
-	} else if typed.kind == outcomeKind {
-		own, _ = tables.CurrentMapping(ctx, p.Home) // as in assemble
+	if p.design.kind == programKind {
+		folder.Program = p.folder.Program
+		err = os.WriteFile(filepath.Join(folder.Path, draft.ProgramFile), folder.Program.Encode(), 0o600)
 	}
-	if err != nil || folder.writeStudy(&typed, proposedDictionary{text: dictionary}.read(ctx, folder, own)) != nil {
-		folder.remove()
-		return nil, nil
+	if err != nil || p.write(ctx, folder) != nil {
+		folder.Remove()
+		return nil
 	}
-	return folder, typed.resolved
+	return folder
 }
 
 // wasProposedAs reports whether a stored study has the folder's program and its study file, apart from the defaults that a node adds.
-func (f *studyFolder) wasProposedAs(e *catalogue.Entry, needed catalogue.Likeness) bool {
-	written, err := strict.ReadFile(f.studyFile())
-	if err != nil || f.program != nil && catalogue.CompareProgram(e.Study, f.program) < needed {
+func wasProposedAs(f *draft.Folder, e *catalogue.Entry, needed catalogue.Likeness) bool {
+	written, err := strict.ReadFile(f.File())
+	if err != nil || f.Program != nil && catalogue.CompareProgram(e.Study, f.Program.Bundle) < needed {
 		return false
 	}
 
-	return slices.ContainsFunc(append([][]byte{written}, f.equivalent...), func(text []byte) bool {
+	return slices.ContainsFunc(append([][]byte{written}, f.Equivalent...), func(text []byte) bool {
 		if e.Study.Spec.IsFromEarlierRelease() && draftFolder.MatchString(e.Name) { // which may have generated another name
-			text = bytes.Replace(text, []byte(f.generatedName), []byte(e.Name), 1)
+			text = bytes.Replace(text, []byte(f.GeneratedName), []byte(e.Name), 1)
 		}
 		return e.HasStudyFile(text)
 	})

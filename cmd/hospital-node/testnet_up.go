@@ -124,7 +124,7 @@ func runTestnetUp(ctx context.Context, a *cli.App, f *upFlags) error {
 		if err != nil {
 			return err
 		}
-		defer folder.remove()
+		defer folder.Remove()
 	}
 	f.Settings.Watched = f.watchedStudy(a.Screen().IsTerminal() && !a.JSON)
 

@@ -16,7 +16,7 @@ func TestContrastsAreTheSameModel(t *testing.T) {
 	want := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
 
 	d.Find("pain").Ordered = true
-	*d.Find("sex") = table.Variable{Name: "sex", Levels: []string{"1", "2"}, FromNumbers: true, AsNumber: true}
+	*d.Find("sex") = table.Variable{Name: "sex", Levels: []string{"1", "2"}, AsNumber: true}
 	got := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
 
 	var names []string
@@ -44,11 +44,10 @@ func TestContrastsAreTheSameModel(t *testing.T) {
 // An answer says where it differs from what R does by default.
 func TestNotesOnDifferencesFromR(t *testing.T) {
 	d, tables := codedWard(t)
-	*d.Find("sex") = table.Variable{Name: "sex", Levels: []string{"1", "2"}, FromNumbers: true}
-	*d.Find("arm") = table.Variable{Name: "arm", Levels: []string{"0", "1"}, FromNumbers: true}
+	*d.Find("sex") = table.Variable{Name: "sex", Levels: []string{"1", "2"}}
+	*d.Find("arm") = table.Variable{Name: "arm", Levels: []string{"0", "1"}}
 
 	for text, want := range map[string]string{
-		"lm(bmi ~ sex)":                                    "sex has two values and is a category here, with the reference 1",
 		"lm(bmi ~ arm + factor(sex))":                      "",
 		"lm(bmi ~ age, weights = weight)":                  "For frequency weights write robust = FALSE",
 		"lm(bmi ~ age, weights = weight, robust = TRUE)":   "",

@@ -11,7 +11,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/rcall"
-	"consilium/model/disclosure"
 	"consilium/model/formula"
 	"consilium/model/table"
 )
@@ -169,9 +168,7 @@ func (q *Question) withImputation() *Question {
 
 // reread returns a call as a study with this question's settings would read it, or nil if it is invalid.
 func (q *Question) reread(call formula.Expr) *Question {
-	c := q.context
-	c.Exact = false
-	other, err := Ask(rcall.Format(call), c)
+	other, err := Ask(rcall.Format(call), q.context)
 	if err != nil {
 		return nil
 	}
@@ -180,60 +177,30 @@ func (q *Question) reread(call formula.Expr) *Question {
 	return other
 }
 
-// Rehearse is for a person who holds all tables. It adds to the answer of each network whether a study of these tables would refuse it,
-// and a call that would pass.
-func (t Together) Rehearse(answers []Answer, tables []*table.Table) {
-	for i, q := range t {
-		if q.network() == nil || q.trainsPrivately() {
-			continue
-		}
-		if inStudy := q.reread(q.parsed); inStudy != nil {
-			inStudy.rehearse(&answers[i], tables)
+// BreaksRule reports whether a disclosure rule has refused any of the questions.
+func (t Together) BreaksRule(known Known) bool {
+	for i, state := range t.parts(known) {
+		if t[i].refused(state) != "" {
+			return true
 		}
 	}
+	return false
 }
 
-func (q *Question) rehearse(a *Answer, tables []*table.Table) {
-	state := q.checkRules(tables)
-	if state == nil {
-		return
-	}
-	if q.passes(state) {
-		// A rehearsal that has applied the rules has named its changes already.
-		if changes := q.given(state).describeSimplification(); a.Refused == "" && !strings.Contains(a.Note, changes) {
-			a.Note = strings.TrimSpace(fmt.Sprintf("%s\n\nA study trains a smaller model, about this one: %s.", a.Note, changes))
+// Remedy is for a person who holds all tables. In the answer of each network that the rules have refused, it replaces the study's advice
+// by a call that passes all of them.
+func (t Together) Remedy(answers []Answer, known Known, tables []*table.Table) {
+	for i, state := range t.parts(known) {
+		q := t[i]
+		if q.network() == nil || q.trainsPrivately() || q.brokenRule(state) == "" {
+			continue
 		}
-		return
-	}
 
-	remedy := "no smaller network was found that passes"
-	if passing := q.findPassing(tables); passing != nil {
-		remedy = fmt.Sprintf("--ask %s passes", words.Shell(passing.Text))
-	}
-	study := "A study"
-	if q.network().Test > 0 {
-		study += fmt.Sprintf(", which holds back about %v %% of the patients,", 100*disclosure.TestShare)
-	}
-
-	rule := q.brokenRule(state)
-	if a.Refused == "" {
-		verdict := "would refuse this network: " + rule
-		if rule == "" {
-			verdict = "may refuse this network: depending on the draw, too few patients remain for its weights"
+		remedy := "no smaller network was found that passes"
+		if passing := q.findPassing(tables); passing != nil {
+			remedy = fmt.Sprintf("--ask %s passes", words.Shell(passing.Text))
 		}
-		a.Note = strings.TrimSpace(fmt.Sprintf("%s\n\n%s %s; %s.", a.Note, study, verdict, remedy))
-		a.NoteFacts.ForetellsRefusal = true
-		return
-	}
-
-	// The rehearsal itself was refused, by the same rule or for another reason.
-	why := q.explainRefusal(state, q.countLeftOut(tables)) + "; " + remedy
-	switch {
-	case rule == "":
-	case strings.HasPrefix(a.Refused, rule):
-		a.Refused = why
-	default:
-		a.Refused += fmt.Sprintf(". %s would refuse it too: %s", study, why)
+		answers[i].Refused = q.explainRefusal(state, q.countLeftOut(tables)) + "; " + remedy
 	}
 }
 

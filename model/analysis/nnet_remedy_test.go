@@ -36,28 +36,24 @@ func TestARehearsalNamesANetworkThatAStudyAccepts(t *testing.T) {
 		asked, says, passes string
 	}{
 		{clinicTables(0), "., hidden = 7", "", ""},
-		{clinicTables(0), "., hidden = 8", "may refuse", "., hidden = 7"},
-		{clinicTables(0), "., hidden = 20", "would refuse this network: the network has 121 weights", "., hidden = 7"},
-		{clinicTables(0), "., hidden = c(20, 3), test = 0", "A study would refuse", "., hidden = c(9, 3), test = 0"},
+		{clinicTables(0), "., hidden = 20", "the network has 121 weights", "., hidden = 7"},
+		{clinicTables(0), "., hidden = c(20, 3), test = 0", "weights", "., hidden = c(9, 3), test = 0"},
 		{rare, "., hidden = 20", "ASA class = III", ". - `ASA class`, hidden = 11"},
 		{rare, `., missing = "typical"`, "ASA class = III", ". - `ASA class`, missing = \"typical\""},
 		{rare, "`ASA class` + log(crp)", "ASA class = III", "log(crp)"},
-		{rare, `., missing = "typical", simplify = TRUE`, "smaller model, about this one: ASA class = III counts as I", ""},
+		{rare, `., missing = "typical", simplify = TRUE`, "", ""},
 		{clinicTables(0), `., missing = "typical", simplify = TRUE`, "", ""},
 		{rare, ".^2", "no smaller network", ""},
 		{withRareLevel("died"), ".", "no smaller network", ""},
-		{clinicTables(0.3), "., hidden = 7", "would refuse", `., hidden = 7, missing = "typical"`},
+		{clinicTables(0.3), "., hidden = 7", "weights", `., hidden = 7, missing = "typical"`},
 		{clinicTables(0.65), "age + crp", "lack age or crp", `age + crp, missing = "typical"`},
 	} {
-		all := Together{question(t, "nnet(died ~ "+c.asked+", rounds = 1)", Context{Dictionary: clinic, Exact: true})}
-		answers := ask(t, all, c.tables)
-		answers[0].Note = ""
-		all.Rehearse(answers, c.tables)
-		if got := answers[0].NoteFacts.ForetellsRefusal; got != strings.Contains(answers[0].Note, "refuse this network") {
-			t.Errorf("%s: ForetellsRefusal is %t beside the note %q", c.asked, got, answers[0].Note)
-		}
+		all := Together{question(t, "nnet(died ~ "+c.asked+", rounds = 1)", Context{Dictionary: clinic})}
+		known := all.With(Known{}, 0, Known(all[0].checkRules(c.tables)))
+		answers := make([]Answer, 1)
+		all.Remedy(answers, known, c.tables)
 
-		text := answers[0].Refused + answers[0].Note
+		text := answers[0].Refused
 		call := advisedCall(text)
 		got := strings.TrimSuffix(strings.NewReplacer("nnet(died ~ ", "", ", rounds = 1", "").Replace(call), ")")
 		if !strings.Contains(text, c.says) || c.says == "" && text != "" || got != c.passes {

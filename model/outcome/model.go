@@ -12,8 +12,7 @@ import (
 	"consilium/model/table"
 )
 
-// Data is what a command knows about the patients before its study starts: all tables in a rehearsal, and at most its own hospital's
-// in a proposal.
+// Data is what a proposer knows about the patients before its study starts, which is at most its own table.
 type Data struct {
 	Dictionary *table.Dictionary
 	IsGiven    bool // a person has chosen the dictionary, so all its variables are wanted
@@ -43,8 +42,7 @@ type Model struct {
 	without  []string        // those that --without names or --inputs does not, sorted
 	unsuited []table.LeftOut // those that are left out by default
 
-	Determined     []string // those of unsuited that other inputs determine
-	IsEventGuessed bool     // only the alphabet has made a level the event
+	Determined []string // those of unsuited that other inputs determine
 
 	Call WrittenCall
 
@@ -56,14 +54,6 @@ type Model struct {
 func Resolve(data Data, spec Spec) (*Model, error) {
 	m := &Model{Data: data, spec: spec}
 	m.Outcome, _ = formula.Parse(spec.Request.Term) // reading the call reports a name that cannot be parsed
-
-	// Of two words, nodes take the second as the event. A question would refuse that guess, but this flag prints it instead.
-	for _, name := range m.Outcome.Names() {
-		if v := data.Dictionary.Find(name); v != nil && len(v.Levels) == 2 {
-			m.IsEventGuessed = m.IsEventGuessed || v.Guessed
-			v.Guessed = false
-		}
-	}
 
 	if err := m.readWithout(); err != nil {
 		return nil, err
@@ -85,6 +75,9 @@ func Resolve(data Data, spec Spec) (*Model, error) {
 	m.writeCalls()
 	return m, nil
 }
+
+// Term returns the left side of the formula as it is written.
+func (m *Model) Term() string { return m.spec.Request.Term }
 
 // TypedCall returns the call as far as the command line decides it, whatever the tables are. A generated name hashes
 // it, so that a repeated command finds its draft and its study.

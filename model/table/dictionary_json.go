@@ -77,6 +77,8 @@ func (v *Variable) file() variableFile {
 		File:    v.File,
 		Codes:   anyOf(v.Codes),
 		Missing: anyOf(v.Missing),
+		Ordered: v.Ordered,
+		Numeric: v.AsNumber,
 	}
 
 	// Only numbers and dates have a range in the file. That of an identifier is implied.

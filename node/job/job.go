@@ -157,24 +157,9 @@ func (p Place) Refuse(study string, why error) error {
 	return fmt.Errorf("%s cannot take part in %s yet: %w", words.Name(p.Roster.Name(p.Self)), study, NameInAdvice(why, study))
 }
 
-// With returns a job on rows in memory, as in a testnet. No disclosure rule applies. Its questions may differ from the study's.
-func With(p Place, s *study.Study, w rounds.Work, onShares bool) *Job {
-	j := &Job{
-		Place: p,
-		Study: s,
-		Work:  w,
-		kind:  kindOf(s),
-	}
-	switch w.(type) {
-	case rounds.Questions:
-		j.kind = (questions{})
-		if onShares {
-			j.kind = sharedQuestions{}
-		}
-	case rounds.NoisyQuestions, rounds.PrivateNetwork:
-		j.kind = questions{}
-	}
-	return j
+// With returns a job on rows in memory, as in a testnet. No disclosure rule applies.
+func With(p Place, s *study.Study, w rounds.Work) *Job {
+	return &Job{Place: p, Study: s, Work: w, kind: kindOf(s)}
 }
 
 // Reasons splits an error of New into its reasons.

@@ -85,7 +85,7 @@ func (p *part) noisyUpdate(round uint64, state []byte, surplus int) (protocol.Ve
 	table := ""
 	var err error
 	if p.Sums != nil {
-		if table, err = p.Sums.content(); err != nil {
+		if table, err = p.Sums.Content(); err != nil {
 			return nil, err
 		}
 	}
@@ -131,8 +131,8 @@ func SampledUpdate(w Work, key noiseKey, purpose protocol.Hash, state []byte, su
 	return update, key.AddNoise(purpose, state, update)
 }
 
-// SamplePurpose names the round for which a hospital draws a sample and its noise. table is the checksum of the hospital's table, and
-// empty in a testnet, which repeats the draws to check the sums.
+// SamplePurpose names the round for which a hospital draws a sample and its noise. table is the [Sums.Content] of the hospital, and
+// empty if it has no Sums.
 func SamplePurpose(study protocol.Hash, round uint64, table string) protocol.Hash {
 	return protocol.Digest("consilium/sampled round/1", study[:], binary.BigEndian.AppendUint64(nil, round), []byte(table))
 }
@@ -149,7 +149,7 @@ func (p *part) addNoise(state []byte, update protocol.Vector) error {
 
 	// A study that was started by hand can be restarted on another table. The noise depends on the table, so that equal answers
 	// cannot disclose that its patients are the same.
-	table, err := p.Sums.content()
+	table, err := p.Sums.Content()
 	if err != nil {
 		return err
 	}

@@ -3,8 +3,6 @@ package study
 import (
 	"fmt"
 
-	"consilium/model/analysis"
-	"consilium/model/nnetcall"
 	"consilium/node/study/defaults"
 	"consilium/node/trainer/footprint"
 	"consilium/protocol"
@@ -95,30 +93,6 @@ func mayStopEarly(s *Study, t protocol.Thresholds) bool {
 		return err == nil && plan.Rule.Patience > 0
 	}
 	return s.Patience > 0 || s.Kind() == Questions && s.Questions().SelectsModel()
-}
-
-// NewContext is [Complete] for questions that are asked without a study. Each question takes only the defaults that apply to it. Carry
-// also depends on the other questions, so the caller clears it unless [AllCanCarry] holds for them.
-func NewContext(c analysis.Context) analysis.Context {
-	c.Fullest = true
-	c.StopForAll = true
-	c.Carry = true
-	return c
-}
-
-// AskNew is [analysis.Ask] for a new question that is asked without a study. It gives a network its default options.
-func AskNew(text string, c analysis.Context) (*analysis.Question, error) {
-	q, err := analysis.Ask(text, c) // so that a mistake is shown in the typed text
-	if err != nil {
-		return nil, err
-	}
-	if q.Retired() != nil && !(analysis.Together{q}).IsAdaptive() {
-		return q, q.Retired()
-	}
-	if renewed := nnetcall.With(nnetcall.Renew(text), nnetcall.Defaults(text, c.Private, c.Coefficients)...); renewed != text {
-		return analysis.Ask(renewed, c)
-	}
-	return q, q.Retired()
 }
 
 // withPrivateDefaults returns the text of a private program's study with its clip, rate and scheme, or nil if it needs no change.

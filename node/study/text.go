@@ -43,6 +43,24 @@ func Encode(s Study) ([]byte, error) {
 	return text.Bytes(), err
 }
 
+// EncodeInOrder is [Encode] with the questions in the order of their titles. Without titles that is the order of the alphabet.
+func EncodeInOrder(s Study, titles []string) ([]byte, error) {
+	if titles == nil {
+		return Encode(s)
+	}
+
+	questions := s.Analysis
+	s.Analysis = nil
+	text, err := Encode(s)
+	text = append(text, "\n[analysis]\n"...)
+	for _, title := range titles {
+		line, failure := toml.Marshal(map[string]string{title: questions[title]})
+		text = append(text, line...)
+		err = cmp.Or(err, failure)
+	}
+	return text, err
+}
+
 // CheckText parses a generated study, whose other files are in a folder. Its error has no line, because nobody has seen the text.
 func CheckText(text []byte, folder string) error {
 	_, err := Parse(text, Beside(folder))

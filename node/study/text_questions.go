@@ -12,24 +12,17 @@ import (
 	"consilium/model/table"
 )
 
-// NumberedQuestions returns the table [analysis] of a rehearsal, with the titles q01, q02 and so on.
-func NumberedQuestions(questions []string) map[string]string { return withTitles(questions, "q", 2) }
-
-// TitledQuestions returns the table [analysis] of a proposal, with titles such as "Question 1". They have equally many digits, because the file
-// lists them by the alphabet.
+// TitledQuestions returns the table [analysis] of some questions, with titles such as "Question 1". They have equally many digits, because
+// the file lists them by the alphabet.
 func TitledQuestions(questions []string) map[string]string {
-	return withTitles(questions, "Question ", len(strconv.Itoa(len(questions))))
-}
-
-func withTitles(questions []string, prefix string, digits int) map[string]string {
 	analysis := map[string]string{}
 	for i, question := range questions {
-		analysis[fmt.Sprintf("%s%0*d", prefix, digits, i+1)] = question
+		analysis[fmt.Sprintf("Question %0*d", len(strconv.Itoa(len(questions))), i+1)] = question
 	}
 	return analysis
 }
 
-// QuestionsInOrder is the inverse of [NumberedQuestions].
+// QuestionsInOrder is the inverse of [TitledQuestions].
 func QuestionsInOrder(analysis map[string]string) (questions []string) {
 	byNumber := func(a, b string) int { return cmp.Or(len(a)-len(b), strings.Compare(a, b)) }
 	for _, title := range slices.SortedFunc(maps.Keys(analysis), byNumber) {

@@ -150,7 +150,7 @@ func FromTask(ctx context.Context, name, folder string, hospitals int, seed uint
 			"%[1]s` gets them", name)}
 	}
 
-	text, err := dictionaries.ReadFile("dictionaries/" + name + ".toml")
+	text, err := TaskDictionary(name)
 	if err != nil {
 		return nil, err
 	}
@@ -217,7 +217,7 @@ func (c *Cohort) generate(hospitals int, seed uint64, m *table.Mapping) error {
 	return nil
 }
 
-// SyntheticDictionary returns the text of the dictionary of task synthetic.
-func SyntheticDictionary() ([]byte, error) {
-	return dictionaries.ReadFile("dictionaries/synthetic.toml")
+// TaskDictionary returns the text of a built-in task's dictionary. The default is task synthetic.
+func TaskDictionary(name string) ([]byte, error) {
+	return dictionaries.ReadFile("dictionaries/" + cmp.Or(name, "synthetic") + ".toml")
 }

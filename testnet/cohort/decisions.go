@@ -21,11 +21,7 @@ func (e doubtError) Unwrap() error { return e.error }
 // checkDecisions returns all that a person has to decide in the variables that are asked about, for all tables at once.
 func (c *Cohort) checkDecisions(files []string, reports []*table.Report, asked Asked) error {
 	used, dot := c.usedVariables(asked)
-
-	var all []error
-	var plainFile string
-	hasDoubt := false
-	for i, r := range reports {
+	for _, r := range reports {
 		if used != nil {
 			// A dot does without a variable that has no column, but not with one whose cells would be misread.
 			ofDot := slices.DeleteFunc(slices.Clone(r.Findings), func(f table.Finding) bool {
@@ -37,20 +33,29 @@ func (c *Cohort) checkDecisions(files []string, reports []*table.Report, asked A
 		if !asked.Strict {
 			r.Overlook()
 		}
+	}
+	return Undecided(files, reports)
+}
 
+// Undecided returns the decisions in the reports on some files, with the answers that a rehearsal takes, or nil if there are none.
+func Undecided(files []string, reports []*table.Report) error {
+	var all []error
+	var plainFile string
+	hasDoubt := false
+	for i, r := range reports {
 		err := r.Err()
 		if err == nil {
 			continue
 		}
 		all = append(all, err)
 		hasDoubt = hasDoubt || slices.ContainsFunc(r.Findings, func(f table.Finding) bool { return f.IsDoubt })
-		if plainFile == "" && !strings.EqualFold(filepath.Ext(files[i]), ".toml") {
+		if plainFile == "" && !isMapping(files[i]) {
 			plainFile = files[i]
 		}
 	}
 
 	err := errors.Join(all...)
-	if plainFile != "" && (hasDoubt || outcome.TrainingOf(asked.Questions, nil) != nil) {
+	if plainFile != "" {
 		err = fmt.Errorf("%w.\nA rehearsal takes a table.toml in place of the table, if it also has file = %q", err, plainFile)
 	}
 	err = table.WithQuestions(err, QuestionsOf(files, reports))
@@ -58,6 +63,18 @@ func (c *Cohort) checkDecisions(files []string, reports []*table.Report, asked A
 		return doubtError{err}
 	}
 	return err
+}
+
+// UndecidedInParts turns the error of [Undecided] on the parts of a file into one on that file. The whole does not show that one part
+// has another unit, or writes "yes" or nothing.
+func UndecidedInParts(file string, err error) error {
+	var questions []table.Question
+	if open, is := errors.AsType[*table.QuestionsError](err); is {
+		questions = questionsOnWhole(open.Questions)
+	}
+	err = fmt.Errorf("in the hospitals' parts, %v.\nSuch a line holds for all of %s, in a table.toml that is given in its place. To "+
+		"convert the values of one hospital, give each a table of its own", err, filepath.Base(file))
+	return table.WithQuestions(err, questions)
 }
 
 // usedVariables returns the variables that the questions name, or nil for all, and the further ones for which a dot stands.
@@ -103,10 +120,9 @@ func (c *Cohort) variablesFor(columns []string) (names []string) {
 	return names
 }
 
-// checkSites returns the doubts about the parts of a table whose column names the hospitals. The whole table does not show that one of
-// them has another unit, or writes "yes" or nothing.
+// checkSites returns the doubts about the parts of a table whose column names the hospitals.
 func checkSites(ctx context.Context, dictionary, file string, hospitals int, about Asked) error {
-	if isTransient(file) {
+	if m, err := table.MappingOf(file); err != nil || !isPlainFile(m) {
 		return nil
 	}
 	dir, err := os.MkdirTemp("", "consilium-parts-*")
@@ -122,12 +138,5 @@ func checkSites(ctx context.Context, dictionary, file string, hospitals int, abo
 	if _, _, err = readFiles(ctx, dictionary, parts.Mappings, about.ofParts()); !errors.As(err, &doubtError{}) {
 		return nil
 	}
-
-	var questions []table.Question
-	if open, is := errors.AsType[*table.QuestionsError](err); is {
-		questions = questionsOnWhole(open.Questions)
-	}
-	err = fmt.Errorf("split by %s, %v.\nSuch a line holds for all of %s, in a table.toml that is given in its place. To convert the "+
-		"values of one hospital, give each a table of its own", about.Split, err, filepath.Base(file))
-	return table.WithQuestions(err, questions)
+	return UndecidedInParts(file, err)
 }

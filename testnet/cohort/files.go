@@ -153,7 +153,7 @@ func Read(ctx context.Context, dictionary string, files []string, hospitals int,
 	}
 
 	if namesColumn(about.Split) {
-		left = append(left, c.dropSiteVariable(about)...)
+		left = append(left, c.DropSite(about.Split, about.Variables)...)
 	}
 	return c, left, nil
 }
@@ -174,8 +174,13 @@ func (c *Cohort) makeHospitals(ctx context.Context, files []string, hospitals in
 			hospitals, len(files))
 	}
 
-	for i, name := range c.Names {
-		if slices.Contains(c.Names[:i], name) {
+	return CheckNames(c.Names)
+}
+
+// CheckNames refuses hospitals that would have the same name.
+func CheckNames(names []string) error {
+	for i, name := range names {
+		if slices.Contains(names[:i], name) {
 			return fmt.Errorf("hospitals are named after their files, and two files would give the name %q: rename one of them", name)
 		}
 	}
@@ -214,14 +219,40 @@ func Headers(ctx context.Context, m *table.Mapping) []string {
 	return slices.AppendSeq(report.Unused, maps.Keys(m.Column))
 }
 
+// Draft reads each file as one hospital's table, and drafts a dictionary that covers them all. It leaves all decisions to their nodes.
+func Draft(ctx context.Context, files []string, about Asked) (*Cohort, []table.LeftOut, error) {
+	about.KeepsNames = true
+	c, left, _, err := readUndecided(ctx, "", files, about)
+	if err != nil {
+		return nil, nil, &input.Error{Cause: err}
+	}
+	if namesColumn(about.Split) {
+		left = append(left, c.DropSite(about.Split, about.Variables)...)
+	}
+	return c, left, nil
+}
+
 // readFiles reads each file as one hospital's table. It also returns the columns that are no variables.
 func readFiles(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, []table.LeftOut, error) {
+	c, left, reports, err := readUndecided(ctx, dictionary, files, asked)
+	if err == nil {
+		err = c.checkDecisions(files, reports, asked)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	c.Notes = DescribeReading(reports, c.Tables, asked, dictionary == "")
+	return c, left, nil
+}
+
+// readUndecided is readFiles, but returns the reports in place of refusing what a person has to decide.
+func readUndecided(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, []table.LeftOut, []*table.Report, error) {
 	var d *table.Dictionary
 	var mappings []*table.Mapping
 	var err error
 	if dictionary != "" {
 		if d, err = table.ReadDictionary(dictionary); err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
 	}
 
@@ -235,7 +266,7 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	for _, file := range files {
 		m, err := asked.MappingOf(file)
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
 		m.Asked = asked.Variables
 		m.Options = options
@@ -254,30 +285,21 @@ func readFiles(ctx context.Context, dictionary string, files []string, asked Ask
 	var reports []*table.Report
 	var left []table.LeftOut
 	if c.Dictionary, c.Tables, reports, left, err = table.Together(ctx, mappings, d); err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	if d == nil {
-		c.markNumbers()
 		c.Drafted = Describe(c.Dictionary)
 		if err := c.renameAsAsked(asked, left, reports); err != nil {
-			return nil, nil, err
+			return nil, nil, nil, err
 		}
 	} else {
 		left = UnusedColumns(reports...)
 	}
-
-	if err := c.checkDecisions(files, reports, asked); err != nil {
-		return nil, nil, err
-	}
-	c.Notes = c.describeReading(reports, asked)
-	if warnings := outcome.Warnings(options.Outcomes, c.Tables, d == nil); warnings != nil {
-		c.Notes = append(c.Notes, strings.Join(warnings, " "))
-	}
-	return c, left, nil
+	return c, left, reports, nil
 }
 
-// describeReading says how the tables were read. It gives each note once, with all hospitals to which it applies.
-func (c *Cohort) describeReading(reports []*table.Report, asked Asked) (lines []string) {
+// DescribeReading says how the tables were read. It gives each note once, with all hospitals to which it applies.
+func DescribeReading(reports []*table.Report, tables []*table.Table, asked Asked, isDrafted bool) (lines []string) {
 	of := map[string][]string{}
 	for _, r := range reports {
 		account := []string{r.Account.String()}
@@ -294,6 +316,9 @@ func (c *Cohort) describeReading(reports []*table.Report, asked Asked) (lines []
 
 	for i, note := range lines {
 		lines[i] = strings.Join(of[note], ", ") + ": " + note
+	}
+	if warnings := outcome.Warnings(asked.draftOptions().Outcomes, tables, isDrafted); warnings != nil {
+		lines = append(lines, strings.Join(warnings, " "))
 	}
 	return lines
 }

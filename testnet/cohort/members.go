@@ -4,10 +4,8 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"slices"
 
 	"consilium/model/disclosure"
-	"consilium/model/table"
 	"consilium/node/study"
 	"consilium/node/trainer"
 )
@@ -19,25 +17,6 @@ func NoTables(hospitals int) *Cohort {
 		c.Names = append(c.Names, fmt.Sprintf("hospital-%d", i+1))
 	}
 	return c
-}
-
-// With returns these hospitals with further members, who have no patients.
-func (c *Cohort) With(others []string) *Cohort {
-	all := *c
-	all.Names = slices.Concat(c.Names, others)
-	all.Tables = slices.Clone(c.Tables)
-	for range others {
-		all.Tables = append(all.Tables, table.Empty(c.Dictionary))
-	}
-	return &all
-}
-
-// Last returns the party numbers of the last count members, which is where With puts the helpers.
-func (c *Cohort) Last(count int) (parties []int) {
-	for i := range count {
-		parties = append(parties, len(c.Names)-count+1+i)
-	}
-	return parties
 }
 
 // HandTo gives a hospital's rows to a program, with all variables of the dictionary. The seed draws the test patients.

@@ -90,11 +90,11 @@ func keepsTogether(groups, owners []int) bool {
 	return true
 }
 
-// dropSiteVariable removes the column that has named the hospitals from the dictionary, so that it is no input of y ~ . or of a
-// program. It stays if a question names it. The result has the column if it was removed.
-func (c *Cohort) dropSiteVariable(about Asked) []table.LeftOut {
-	site := c.Dictionary.Called(about.Split)
-	if site == nil || slices.Contains(about.Variables, site.Name) {
+// DropSite removes the column that names the hospitals from the dictionary, so that it is no input of y ~ . or of a program. It stays if
+// it is among the variables that a study names. The result has the column if it was removed.
+func (c *Cohort) DropSite(column string, named []string) []table.LeftOut {
+	site := c.Dictionary.Called(column)
+	if site == nil || slices.ContainsFunc(named, func(name string) bool { return c.Dictionary.Called(name) == site }) {
 		return nil
 	}
 

@@ -2,7 +2,6 @@ package cohort
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -35,50 +34,10 @@ func SplitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	return p, nil
 }
 
-// Mappings returns each hospital's table as its node would get it. A single file is split into a temporary folder, which remove deletes.
-func Mappings(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (_ []*table.Mapping, remove func(), err error) {
-	if at := slices.IndexFunc(files, isTransient); at >= 0 {
-		return nil, nil, fmt.Errorf("%s is no file that can be read again", files[at])
-	}
-
-	dir, err := os.MkdirTemp("", "consilium-parts-*")
-	if err != nil {
-		return nil, nil, err
-	}
-	defer func() {
-		if err != nil {
-			os.RemoveAll(dir)
-		}
-	}()
-
-	if len(files) == 1 {
-		parts, err := SplitFile(ctx, dir, dictionary, files[0], hospitals, about)
-		if err != nil {
-			return nil, nil, err
-		}
-		files, about = parts.Mappings, about.ofParts()
-	}
-
-	mappings := make([]*table.Mapping, len(files))
-	for i, file := range files {
-		if mappings[i], err = about.MappingOf(file); err != nil {
-			return nil, nil, err
-		}
-	}
-	return mappings, func() { os.RemoveAll(dir) }, nil
-}
-
 // ofParts returns what is asked of a table's parts. They are in UTF-8, and their table.toml has the answers.
 func (a Asked) ofParts() Asked {
 	a.Encoding, a.Answers = "", nil
 	return a
-}
-
-// isTransient reports whether a table is anything but a plain file. A pipe is gone once it has been read, and an export's command should
-// run only once.
-func isTransient(file string) bool {
-	m, err := table.MappingOf(file)
-	return err != nil || !isPlainFile(m)
 }
 
 func isPlainFile(m *table.Mapping) bool {
@@ -87,8 +46,7 @@ func isPlainFile(m *table.Mapping) bool {
 }
 
 func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*Parts, error) {
-	about.Rules = cmp.Or(about.Rules, table.CurrentRules)
-	c, left, err := readFiles(ctx, dictionary, []string{file}, about)
+	c, left, _, err := readUndecided(ctx, dictionary, []string{file}, about) // each part's node asks for its own decisions
 	if err != nil {
 		return nil, err
 	}
@@ -216,7 +174,7 @@ func splitRecords(text []byte) (records [][]byte) {
 // one, and the answers, except for those that describe a source which the parts no longer have.
 func keysOfParts(file string, m *table.Mapping, answers []string) (keys map[string]any, err error) {
 	var text []byte
-	if strings.EqualFold(filepath.Ext(file), ".toml") {
+	if isMapping(file) {
 		if text, err = os.ReadFile(file); err != nil {
 			return nil, err
 		}

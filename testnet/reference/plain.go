@@ -19,6 +19,7 @@ type Plain struct {
 	Study      *study.Study
 	Names      []string             // of the hospitals
 	Identities []*identity.Identity // from which their noise is drawn; nil: derived from the study's seed
+	Sums       []*rounds.Sums       // of their jobs, whose tables enter those draws, too; nil: they have none
 	Work       func(protocol.Party) rounds.Work
 	Number     uint64 // of the round, on which samples of patients depend
 	Repeats    bool   // the round before it had no sum
@@ -121,7 +122,14 @@ func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
 		if !c.Repeats {
 			surplus = step.Surplus(c.Floor)
 		}
-		return rounds.SampledUpdate(work, c.identity(p), rounds.SamplePurpose(c.Study.Hash(), c.Number, ""), state, surplus)
+
+		var table string
+		if c.Sums != nil && c.Sums[p-1] != nil { // a helper has none
+			if table, err = c.Sums[p-1].Content(); err != nil {
+				return nil, err
+			}
+		}
+		return rounds.SampledUpdate(work, c.identity(p), rounds.SamplePurpose(c.Study.Hash(), c.Number, table), state, surplus)
 	}
 
 	update, err := work.Update(state)

@@ -1,6 +1,5 @@
 // Package rehearsal has the settings of a run on one machine that are no keys of a study, such as the length of the Paillier key.
-// They travel beside the study from the commands to package testnet. Among them is the [Forecast]
-// of what real nodes would do.
+// They travel beside the study from the commands to package testnet.
 package rehearsal
 
 import (
@@ -13,27 +12,22 @@ import (
 // Demo has the settings of `demo`.
 type Demo struct {
 	Mode      string // empty: all nodes run in this process
-	StudyFile string // from which the study was read; its questions are then asked under the disclosure rules
+	StudyFile string // from which the study was read
 
 	KeyBits  int  // of the Paillier key; 0: the default
 	FreshKey bool // deal a key instead of using the published one
 
-	// Tables, unless it is nil, has the hospitals' tables, which the caller has already read.
+	// Tables, unless it is nil, has the tables of a program's hospitals, which the caller has already read.
 	Tables *cohort.Cohort
-
-	// Forecast, unless it is nil, says what real nodes would make of the networks. Otherwise the rules are tried on the demo's own tables.
-	Forecast *Forecast
 
 	// EndsWithModel is for a single network. The report's text then ends with its figures, beside those of each hospital alone, and
 	// with what the sums reveal. It leaves the call to the command's first lines.
 	EndsWithModel bool
 	// Reseeded is the command that trains that network from other initial weights, or "" if it has only one optimum.
 	Reseeded string
-	// IsBrief leaves out the names of the tables and their drafted dictionary.
-	IsBrief bool
 
-	// Levels, Ordered and Numeric amend a drafted dictionary, as [cohort.Cohort.SetLevels] and [cohort.Cohort.SetCoding] describe.
-	Levels, Ordered, Numeric []string
+	// Levels amend the dictionary that is drafted for a program, as [cohort.Cohort.SetLevels] describes.
+	Levels []string
 
 	LocalFrozen bool   // the nodes get only the hashes of a program's frozen tensors
 	OwnDir      string // gets each hospital's own tensors and the files that its program wrote; empty: they are discarded

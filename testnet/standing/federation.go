@@ -101,7 +101,7 @@ func inventWithin(minRows, maxRows int, dir string, hospitals int, seed uint64) 
 		tables = append(tables, t)
 	}
 
-	text, err := cohort.SyntheticDictionary()
+	text, err := cohort.TaskDictionary("synthetic")
 	if err != nil {
 		return nil, err
 	}

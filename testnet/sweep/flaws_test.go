@@ -22,7 +22,7 @@ func networkRun(t *testing.T, options string) *Run {
 	require.NoError(t, err)
 	_, err = f.Study.Settle(f.Thresholds)
 	require.NoError(t, err)
-	f.Learner = NewQuestions(f.Study.Questions(), c.Tables)
+	f.Learner = exactQuestions(f.Study.Questions(), c.Tables)
 	return finished(t, f)
 }
 

@@ -17,40 +17,34 @@ const aucMetric = "auc"
 
 // Questions is the Learner of statistical questions. If some are networks, it scores the first.
 type Questions struct {
-	// With differential privacy, one of these is set.
-	Noisy   *analysis.Noisy
-	Private *analysis.PrivateNetwork
-
-	Helpers []int // the parties without patients, which are the last
-
+	works   []rounds.Work // of each member
 	ask     analysis.Together
-	tables  []*table.Table
+	tables  []*table.Table  // of the members with patients, which are the first
 	network int             // its index among the questions, or −1
 	scores  map[int]*Scores // by round of training
 }
 
-// NewQuestions returns the Learner of questions about these hospitals' tables.
-func NewQuestions(ask analysis.Together, tables []*table.Table) *Questions {
-	q := &Questions{ask: ask.Cached(tables...), tables: tables, network: -1, scores: map[int]*Scores{}}
-	for i := range ask {
-		if q.network < 0 && ask[i:i+1].Weights() > 0 {
-			q.network = i
-		}
+// NewQuestions returns the Learner of the work that the members' nodes would do. The last of them may be helpers.
+func NewQuestions(works []rounds.Work, helpers int) *Questions {
+	q := &Questions{works: works, scores: map[int]*Scores{}}
+	for _, w := range works[:len(works)-helpers] {
+		_, rows := rounds.NetworkInput(w)
+		q.tables = append(q.tables, rows)
 	}
+
+	ask, _ := rounds.NetworkInput(works[0])
+	q.ask = ask.Cached(q.tables...) // anew, since runs that overlap would evict each other's gradients
+	q.network = slices.IndexFunc(ask, func(one *analysis.Question) bool { return analysis.Together{one}.Weights() > 0 })
 	return q
 }
 
 // Work returns a hospital's part in the questions.
 func (q *Questions) Work(p protocol.Party) rounds.Work {
-	rows := q.tables[max(p, 1)-1]
-	switch {
-	case q.Private != nil:
-		own := q.Private.For(int(p), rows.Secrets.Draw("nominations", 0))
-		return rounds.PrivateNetwork{Network: own, Rows: rows, Helpers: q.Helpers}
-	case q.Noisy != nil:
-		return rounds.NoisyQuestions{Ask: q.Noisy, Rows: rows, Hospitals: len(q.tables)}
+	w := q.works[max(p, 1)-1]
+	if exact, is := w.(rounds.Questions); is {
+		return rounds.Questions{Ask: q.ask, Rows: exact.Rows, Self: p, Hospitals: exact.Hospitals, Helpers: exact.Helpers}
 	}
-	return rounds.Questions{Ask: q.ask, Rows: rows, Self: p, Hospitals: len(q.tables)}
+	return w
 }
 
 // Observe scores the latest network, and remembers the scores in case the study keeps it.
@@ -132,7 +126,7 @@ func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
 	if q.network < 0 {
 		return nil, nil
 	}
-	found, err := reference.CompareNetwork(ctx, q.ask[q.network:q.network+1], q.tables[:len(q.tables)-len(q.Helpers)])
+	found, err := reference.CompareNetwork(ctx, q.ask[q.network:q.network+1], q.tables)
 	if found == nil || err != nil {
 		return nil, err
 	}

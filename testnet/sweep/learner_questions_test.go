@@ -5,8 +5,18 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/model/analysis"
+	"consilium/model/table"
+	"consilium/node/rounds"
 	"consilium/testnet/cohort"
 )
+
+func exactQuestions(ask analysis.Together, tables []*table.Table) *Questions {
+	var works []rounds.Work
+	for _, rows := range tables {
+		works = append(works, rounds.Questions{Ask: ask, Rows: rows, Hospitals: len(tables)})
+	}
+	return NewQuestions(works, 0)
+}
 
 func TestAHospitalAloneIsTrainedAsAtItsNode(t *testing.T) {
 	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
@@ -15,7 +25,7 @@ func TestAHospitalAloneIsTrainedAsAtItsNode(t *testing.T) {
 	require.NoError(t, err)
 
 	network, tables := analysis.Together{q}.Baseline(), c.Tables[:2]
-	b, err := NewQuestions(analysis.Together{q}, tables).Baselines(t.Context())
+	b, err := exactQuestions(analysis.Together{q}, tables).Baselines(t.Context())
 	require.NoError(t, err)
 	for i, rows := range tables {
 		want := network.EvaluatePooled(network.TrainAlone(t.Context(), rows), tables...)[0].Metrics[aucMetric]

@@ -134,10 +134,13 @@ analysis = {net = "nnet(disease ~ age + chol + thalach, hidden = 1000, rounds = 
 	_, err = f.Study.Settle(f.Thresholds)
 	require.NoError(t, err)
 
-	learner := NewQuestions(f.Study.Questions(), c.Tables)
-	learner.Private, err = f.Study.WithSampling(f.Study.Questions(), f.Thresholds)
+	network, err := f.Study.WithSampling(f.Study.Questions(), f.Thresholds)
 	require.NoError(t, err)
-	recorder := &sumRecorder{Learner: learner}
+	var works []rounds.Work
+	for i, rows := range c.Tables {
+		works = append(works, rounds.PrivateNetwork{Network: network.For(i+1, [32]byte{}), Rows: rows})
+	}
+	recorder := &sumRecorder{Learner: NewQuestions(works, 0)}
 	f.Learner = recorder
 	return f.trace(t, "north,15,1h\n"), recorder
 }

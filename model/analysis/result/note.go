@@ -9,9 +9,6 @@ type NoteFacts struct {
 	// Method lists the note's sentences that describe the method, and so are much the same in every run. JSON and the reports give the
 	// whole note, but a terminal prints these only on request, lest they hide what concerns this run.
 	Method []string
-
-	// ForetellsRefusal is set if a rehearsal's note says that the disclosure rules would or may refuse a study of the same tables.
-	ForetellsRefusal bool
 }
 
 // OnMethod returns the sentences about the method as one text.

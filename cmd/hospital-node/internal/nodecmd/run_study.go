@@ -251,7 +251,7 @@ func (f *runFlags) prepare(ctx context.Context, a *cli.App, home node.Settings, 
 	if err != nil {
 		return fail(err)
 	}
-	place.Together = f.control > 0
+	place.Together = f.control > 0 && !s.Asks()
 	place.Logger = a.Logger()
 	j, err := f.job(ctx, place, s)
 	if err != nil {

@@ -1,0 +1,276 @@
+package testnet
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"consilium/model/table"
+	"consilium/node/job"
+	"consilium/node/rounds"
+	"consilium/node/study"
+	"consilium/protocol"
+	"consilium/testnet/cohort"
+	"consilium/testnet/rig"
+)
+
+// This file prepares a study with questions as a federation would: each hospital imports its table into a home, and its job decides
+// there whether it takes part, and what it computes.
+
+// questionsReader is the state while such a study is read.
+type questionsReader struct {
+	*manifestReader
+	ctx context.Context
+
+	dir        string // is private, and has the dictionary and the parts of a single table
+	dictionary []byte
+	task       *cohort.Cohort  // the rows of a built-in task, or nil
+	sources    []cohort.Source // of all members
+}
+
+// findDictionary takes the dictionary of the study, of a built-in task or of the manifest, or else drafts one from all tables.
+func (r *questionsReader) findDictionary(s *scenario) (err error) {
+	s.cohort = &cohort.Cohort{}
+	if r.dir, err = s.scratch(); err != nil {
+		return err
+	}
+
+	switch files := r.tableFiles(); {
+	case files == nil:
+		if r.task, err = cohort.FromTask(r.ctx, r.Study.Task, r.file.Path(r.Data), r.hospitals(), r.Study.Seed); err == nil {
+			r.dictionary, err = r.task.DictionaryText()
+		}
+	case r.Study.Dictionary != "":
+		if _, err = table.ReadDictionary(r.file.Path(r.Study.Dictionary)); err == nil { // which explains what is wrong with it
+			r.dictionary, err = os.ReadFile(r.file.Path(r.Study.Dictionary))
+		}
+	case r.Saved != nil && r.Saved.Dictionary != "":
+		r.dictionary = []byte(r.Saved.Dictionary)
+	default:
+		var drafted *cohort.Cohort
+		if drafted, _, err = cohort.Draft(r.ctx, files, r.asked()); err == nil {
+			r.dictionary, err = drafted.SourceDictionary()
+		}
+	}
+	if err != nil {
+		return r.file.At(err, "data")
+	}
+
+	if s.cohort.Dictionary, err = table.ParseDictionary(r.dictionary); err != nil {
+		return r.file.At(err, "saved", "dictionary")
+	}
+	if r.task == nil && r.Study.Dictionary == "" {
+		s.cohort.Drafted = cohort.Describe(s.cohort.Dictionary)
+	}
+	return os.WriteFile(filepath.Join(r.dir, table.DictionaryFile), r.dictionary, 0o600)
+}
+
+// findTables gives each hospital a file, and adds the helpers.
+func (r *questionsReader) findTables(s *scenario) (err error) {
+	files := r.tableFiles()
+	if files != nil {
+		if err := cohort.CheckSplit(r.Split, len(files)); err != nil {
+			return err
+		}
+	}
+
+	switch len(files) {
+	case 0:
+		parts := &cohort.Parts{Names: r.task.Names}
+		parts.Mappings, err = r.task.WriteTables(r.dir)
+		r.sources = parts.Sources()
+	case 1:
+		err = r.splitTable(s, files[0])
+	default:
+		r.sources = cohort.Sources(files, r.asked())
+	}
+
+	var names []string
+	for i := range r.sources {
+		if i < len(r.Members) {
+			r.sources[i].Name = cmp.Or(r.Members[i].Name, r.sources[i].Name)
+		}
+		names = append(names, r.sources[i].Name)
+	}
+	if err = cmp.Or(err, cohort.CheckNames(names)); err != nil {
+		return r.file.At(err, "data")
+	}
+
+	for _, name := range r.Study.Helpers {
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+			r.sources = append(r.sources, cohort.Source{Name: name})
+		}
+	}
+	s.setNames(names)
+	return nil
+}
+
+func (r *questionsReader) splitTable(s *scenario, file string) error {
+	dictionary := filepath.Join(r.dir, table.DictionaryFile)
+	if column, namesHospitals := cohort.SplitColumn(r.Split); column != "" && !namesHospitals && s.cohort.Dictionary.Called(column) == nil {
+		dictionary = "" // a draft has that column
+	}
+
+	parts, err := cohort.SplitFile(r.ctx, r.dir, dictionary, file, r.hospitals(), r.asked())
+	if err != nil {
+		return err
+	}
+	r.sources = parts.Sources()
+	if parts.Note != "" {
+		s.cohort.Notes = []string{parts.Note}
+	}
+	return nil
+}
+
+// plan makes the study, the homes and the jobs, and from these the workload.
+func (r *questionsReader) plan(s *scenario) error {
+	for _, step := range []func() error{func() error { return r.makeStudy(s) }, s.settle, s.dealKey, s.checkScheme} {
+		if err := step(); err != nil {
+			return r.inStudy(err)
+		}
+	}
+	if err := s.makeHomes(); err != nil {
+		return err
+	}
+	if err := r.makeJobs(s); err != nil {
+		return r.file.At(err, "data")
+	}
+
+	q := newQuestions(s)
+	s.workload = q
+	switch {
+	case s.study.Kind().OnShares():
+		s.workload = sharedQuestions{q}
+	case len(r.Faults) > 0: // they need to know the steps of all rounds
+		return q.countRounds()
+	}
+	return nil
+}
+
+func (r *questionsReader) makeStudy(s *scenario) error {
+	settings := r.settings(s.mode)
+	settings.Name = cmp.Or(settings.Name, "testnet")
+	settings.Dictionary = table.DictionaryFile
+	settings.Task = ""
+	settings.Seed = 0 // a study with questions has none
+
+	if r.Study.Dictionary == "" { // nobody has seen the names that the draft gives the columns
+		settings.Analysis = maps.Clone(settings.Analysis)
+		for title, text := range settings.Analysis {
+			settings.Analysis[title] = study.Respell(text, s.cohort.Dictionary, nil)
+		}
+	}
+
+	beside := study.Beside(r.file.Path("."))
+	if file := r.demo.StudyFile; file != "" {
+		written, err := study.Read(file)
+		if err != nil {
+			return err
+		}
+		for _, q := range written.Questions() {
+			s.titles = append(s.titles, q.Title)
+		}
+		beside = study.Beside(written.Folder())
+	}
+
+	return s.makeStudy(len(s.hospitals), settings, func(name string) ([]byte, error) {
+		if name == table.DictionaryFile {
+			return r.dictionary, nil
+		}
+		return beside(name)
+	})
+}
+
+// makeJobs returns all reasons for which the hospitals refuse the study. If there are none, the scenario's cohort gets their patients.
+func (r *questionsReader) makeJobs(s *scenario) error {
+	refusals := map[string]error{} // by the text, since all hospitals may have the same
+	var reports []*table.Report
+	var files []string
+	for i, source := range r.sources {
+		j, err := r.makeJob(s, protocol.Party(i+1))
+		if j == nil {
+			return err
+		}
+		s.jobs = append(s.jobs, j)
+
+		if j.Fit != nil {
+			reports = append(reports, j.Fit)
+			files = append(files, source.File)
+		}
+		for _, reason := range job.Reasons(err) {
+			if _, isMisfit := errors.AsType[*job.MisfitError](reason); !isMisfit && refusals[reason.Error()] == nil {
+				refusals[reason.Error()] = fmt.Errorf("%s would refuse this study: %w", source.Name, reason)
+			}
+		}
+	}
+
+	reports, err := r.checkTables(s, files, reports)
+	for _, text := range slices.Sorted(maps.Keys(refusals)) {
+		err = errors.Join(err, refusals[text])
+	}
+	if err != nil {
+		return err
+	}
+
+	c := s.cohort
+	for i, j := range s.jobs {
+		if j.Helps() {
+			continue
+		}
+		_, rows := rounds.NetworkInput(j.Work) // these also mark the test patients
+		c.Names = append(c.Names, r.sources[i].Name)
+		c.Tables = append(c.Tables, cmp.Or(rows, j.Patients))
+	}
+	c.Notes = append(cohort.DescribeReading(reports, c.Tables, r.asked(), c.Drafted != ""), c.Notes...)
+	return nil
+}
+
+// makeJob prepares a member's home, and returns its job with the error of [job.New]. The job is nil if the table cannot be imported.
+func (r *questionsReader) makeJob(s *scenario, p protocol.Party) (*job.Job, error) {
+	m := s.homes.members[p-1]
+	err := r.sources[p-1].Import(r.ctx, m.Home)
+
+	// A seed repeats the test patients. The private method has none, and draws the noise of its nominations from the same secret.
+	if err == nil && (s.mode == Sim || !s.study.Questions().IsAdaptive()) {
+		err = rig.SeedDraws(m, s.seed)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return job.New(r.ctx, job.Place{Home: m.Home, Roster: s.homes.roster, Self: p}, s.study, "")
+}
+
+// checkTables returns what a person has to decide about the hospitals' files, or else the reports on the tables that this person knows.
+// A single table is read once more, since only a report on the whole has its lines.
+func (r *questionsReader) checkTables(s *scenario, files []string, reports []*table.Report) ([]*table.Report, error) {
+	undecided := cohort.Undecided(files, reports)
+	given := r.tableFiles()
+	switch len(given) {
+	case 0:
+		return nil, undecided
+	case 1:
+	default:
+		return reports, undecided
+	}
+
+	m, err := r.asked().MappingOf(given[0])
+	if err != nil {
+		return nil, err
+	}
+	_, whole, err := job.Read(r.ctx, m, s.study)
+	if err != nil {
+		return nil, err
+	}
+
+	reports = []*table.Report{whole}
+	if err := cohort.Undecided(given, reports); err != nil || undecided == nil {
+		return reports, err
+	}
+	return nil, cohort.UndecidedInParts(given[0], undecided)
+}
