@@ -140,6 +140,11 @@ func (l *Lives) Play(ctx context.Context, dir, program string, progress func(str
 		return nil, err
 	}
 	defer f.Close()
+	if l.LiftRules {
+		if err := f.LiftRules(); err != nil {
+			return nil, err
+		}
+	}
 	if err := f.Start(ctx); err != nil {
 		return nil, err
 	}

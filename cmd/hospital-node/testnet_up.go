@@ -18,9 +18,9 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/node/policy"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
-	"consilium/testnet"
 	"consilium/testnet/live"
 	"consilium/testnet/standing"
 )
@@ -111,6 +111,8 @@ type upReport struct {
 
 	earlier  []service.Listed  // the studies that a resumed testnet already had
 	consents []service.Consent // that an approval of Study needs
+
+	pending []*standing.PendingError // the approvals that the testnet would give, but for a consent
 }
 
 func newUpReport(dir string, hospitals []standing.Status) *upReport {
@@ -126,6 +128,7 @@ func runTestnetUp(ctx context.Context, a *cli.App, f *upFlags) error {
 		}
 		defer folder.Remove()
 	}
+	f.LiftRules = f.design.liftsRules
 	f.Settings.Watched = f.watchedStudy(a.Screen().IsTerminal() && !a.JSON)
 
 	if f.Hybrid && f.Model == "" && f.Study == "" {
@@ -210,6 +213,10 @@ func startTestnet(ctx context.Context, federation *standing.Federation, f *upFla
 		return nil, err
 	}
 
+	if err := federation.SupplyStatements(ctx); err != nil {
+		return nil, err
+	}
+
 	// A testnet resumes with its stored study, although this release may draft another dictionary than the one that made it.
 	name := f.Settings.GeneratedName
 	stored := slices.IndexFunc(r.earlier, func(l service.Listed) bool { return l.Name == name && l.State != proposal.Over })
@@ -220,8 +227,7 @@ func startTestnet(ctx context.Context, federation *standing.Federation, f *upFla
 		}
 	case f.isUpgraded: // its study has ended
 	case study != "":
-		// All hospitals but the last two approve it, which leaves those to the user.
-		if r.Study, err = federation.ProposeHalf(ctx, study); err != nil {
+		if r.Study, err = federation.Propose(ctx, study); err != nil {
 			return nil, err
 		}
 	case f.startsAtOnce() && len(r.earlier) == 1 && !r.earlier[0].State.Closed(): // Ctrl-C may have come before the approvals below
@@ -234,14 +240,17 @@ func startTestnet(ctx context.Context, federation *standing.Federation, f *upFla
 			return nil, err
 		}
 		r.consents = listed.Consents
+
+		approvers := len(r.Hospitals)
+		if !f.startsAtOnce() { // the last two are left to the user
+			approvers = max(1, approvers-2)
+		}
+		if r.pending, err = federation.Approve(ctx, listed.Hash, approvers); err != nil {
+			return nil, err
+		}
 	}
 
 	for _, m := range federation.Members() {
-		if f.startsAtOnce() && r.Study != "" {
-			if err := m.Approve(ctx, r.Study); err != nil {
-				return nil, err
-			}
-		}
 		link, err := m.Invite(ctx, "you")
 		if err != nil {
 			return nil, err
@@ -261,7 +270,7 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 
 	a.Printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
 	a.Printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
-	a.Progressf("%s Counts below 5 stay hidden, and the limit on the size of an nnet applies.", testnet.Unlimited)
+	a.Progressf("%s", describeRules(r.Hospitals))
 	if r.TestKey {
 		a.Printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
 	}
@@ -295,6 +304,12 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 			"Or write a study (docs/reference/studies.md), and propose it in another terminal:\n\n"+
 			"  hospital-node study propose study.toml --home %s\n", words.Shell(first.Home))
 	case r.Study == "":
+	case r.pending != nil:
+		printPending(a, r.pending)
+		if !f.startsAtOnce() {
+			a.Printf("%s", study("approve", last[0])+study("approve", last[1]))
+		}
+		a.Printf("%s", study("watch", first))
 	case f.Model != "":
 		fault = "kill"
 		a.Printf("\nThe network is training. Follow it on the page, or in another terminal:\n\n%s", study("watch", first))
@@ -310,6 +325,35 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 	}
 	a.Printf("\nInject a fault (kill, pause or disconnect), and end it:\n\n")
 	a.Printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n\n", fault, last[1].Name, dir)
+}
+
+// describeRules goes by the homes, which keep the policy of an earlier --lift-rules.
+func describeRules(all []standing.Status) string {
+	var lifted []string
+	for _, h := range all {
+		if p, err := policy.Of(h.Home); err == nil && len(p.Lift) > 0 { // a node reports a faulty file
+			lifted = append(lifted, h.Name)
+		}
+	}
+	if lifted == nil {
+		return "The nodes apply the disclosure rules and charge the privacy budget, as in a study. For tables that are too small, add --lift-rules."
+	}
+	return fmt.Sprintf("Disclosure rules are lifted at %s, by the %s in each home. The privacy budget is charged as in a study.",
+		words.And(lifted), policy.File)
+}
+
+// printPending says which consents a study waits for, and lists the commands that give them.
+func printPending(a *cli.App, all []*standing.PendingError) {
+	a.Printf("\nThe study waits for your consent.\n\n")
+	for _, p := range all {
+		for _, c := range p.Missing {
+			a.Printf("  %s: %s\n", p.Hospital, strings.ReplaceAll(c.Text, "\n", " "))
+		}
+	}
+	a.Printf("\nIf you agree, approve it in another terminal, and follow it:\n\n")
+	for _, p := range all {
+		a.Printf("  %s\n", p.Command())
+	}
 }
 
 // faultStates turn the kinds of fault that are verbs into states.

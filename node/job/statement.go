@@ -23,6 +23,9 @@ const AskForStatement = "State the most examples, such as images or rows, that o
 // ErrUnstated matches the refusal of a study for which the hospital has made no statement.
 var ErrUnstated = errors.New("its epsilon protects examples, and not patients")
 
+// ErrUnderstated matches the refusal of a statement that the table contradicts.
+var ErrUnderstated = errors.New("state a larger number")
+
 // NeedsStatement reports whether the study needs a [Statement] at this hospital.
 func (j *Job) NeedsStatement() bool { return j.Study.ProtectsExamples() && !j.Together && !j.Helps() }
 
@@ -34,8 +37,8 @@ func (j *Job) CheckStatement(s Statement) error {
 	case s.Examples < 1:
 		return fmt.Errorf("%s needs your statement, since %w. %s Add --examples-per-patient N", j.Study.Name, ErrUnstated, AskForStatement)
 	case s.Examples < j.mostRows():
-		return fmt.Errorf("a patient has more than %d of this table's rows: state a larger number, choose one row for each patient with "+
-			`row = "first" or "last" in table.toml, or have the script take its rows from consilium.patients()`, s.Examples)
+		return fmt.Errorf("a patient has more than %d of this table's rows: %w, choose one row for each patient with "+
+			`row = "first" or "last" in table.toml, or have the script take its rows from consilium.patients()`, s.Examples, ErrUnderstated)
 	case s.Examples == 1:
 		return j.afford()
 	}

@@ -114,7 +114,7 @@ func findsData(spec *study.Study) bool {
 
 // uncounted returns the members that the count of a program which finds its own data has to leave out, given the other hospitals' sets.
 func (s *Service) uncounted(ctx context.Context, spec *study.Study, others ...[]rounds.EarlierSet) []string {
-	if !findsData(spec) || spec.Privacy != nil || s.options.Together {
+	if !findsData(spec) || spec.Privacy != nil {
 		return nil
 	}
 	own, _ := job.EarlierSets(ctx, s.hospital.Home, true) // the guard itself refuses a damaged ledger
@@ -203,14 +203,10 @@ func (s *Service) explainTableless(j *job.Job, err error) error {
 		"Without a table that reveals nothing", fact, strings.Join(slices.Concat(j.Study.Reveals, set.Hospitals), `", "`))
 }
 
-// compareWithEarlier returns the comparison of a study with all others that have begun. It has none of these if the study is closed, or if
-// one person holds all tables. It runs in the main loop.
+// compareWithEarlier returns the comparison of a study with all others that have begun. It has none of these if the study is closed.
+// It runs in the main loop.
 func (s *Service) compareWithEarlier(spec *study.Study) repeat.Comparison {
 	c := repeat.Comparison{Home: s.hospital.Home, Members: s.hospital.Roster, Study: spec}
-	if s.options.Together {
-		return c
-	}
-
 	for _, e := range s.epochs() {
 		for _, p := range e.book.Studies() {
 			switch {

@@ -41,7 +41,9 @@ func CheckNear(j *job.Job, codes []string) error {
 	if len(missing) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%s needs your consent. %s If you agree, repeat the command with%s", j.Study.Name, joinTexts(missing), Flags(missing))
+	return &UnconsentedError{
+		fmt.Errorf("%s needs your consent. %s If you agree, repeat the command with%s", j.Study.Name, joinTexts(missing), Flags(missing)),
+	}
 }
 
 // nearReason is how the record names the earlier study.

@@ -71,7 +71,7 @@ func (s *Shown) setCounts(used, all int) {
 // describeRefresh warns if an exact study repeats the sums of one that read another version of this hospital's table. No hospital can
 // tell whether the others have refreshed their tables too. If none has, the difference is this hospital's alone.
 func describeRefresh(e *catalogue.Entry, j *job.Job) []string {
-	if j.Study.Privacy != nil || j.Together {
+	if j.Study.Privacy != nil {
 		return nil
 	}
 

@@ -143,7 +143,8 @@ func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
 
 	both("Cannot run", joinLines(shown.Reasons...))
 	both("Your table", joinLines(shown.Implausible...))
-	both("Warning", describeTestKey(e))
+	shown.TestKey = describeTestKey(e)
+	both("Warning", shown.TestKey)
 	both("Members", describeEarlierMembers(e))
 	both("No table", s.describeMissingTables(e.Study, shown.State))
 	either(Line{"Wants to know", joinLines(brief.Questions...)}, Line{"Question", joinLines(brief.Questions...)})

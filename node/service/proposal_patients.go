@@ -12,8 +12,7 @@ import (
 	"consilium/node/trainer/packcheck"
 )
 
-// checkPack refuses to send a program whose files contain this hospital's patients. In a testnet it only warns. The warnings
-// include the reason for a refusal.
+// checkPack refuses to send a program whose files contain this hospital's patients. The warnings include the reason for a refusal.
 //
 // A draft is checked when it is read and approved, and not when it is made: its author may have no access to the table, and could
 // learn from a refusal whether it has a certain row.
@@ -41,7 +40,7 @@ func (s *Service) checkPack(ctx context.Context, p *proposal.Proposal, j *job.Jo
 	}
 
 	found, err := patients.Search(bundle, j.Home)
-	if err == nil && !s.options.Together {
+	if err == nil {
 		err = found.Err()
 	}
 	return append(warnings, found.Warnings()...), err

@@ -9,12 +9,10 @@ import (
 	"testing/synctest"
 
 	"consilium/internal/test/require"
-	"consilium/node/job"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/node/trainer"
 	"consilium/node/trainer/trainertest"
-	"consilium/protocol"
 )
 
 func TestAProgramWithPatientsIsNotSent(t *testing.T) {
@@ -73,13 +71,5 @@ func TestAProgramWithPatientsIsNotSent(t *testing.T) {
 		if all, err := f.services[1].List(ctx); err != nil || len(all) != 1 {
 			t.Errorf("another hospital has heard of %d studies (%v), want 1", len(all), err)
 		}
-
-		p := &proposal.Proposal{Files: leaky}
-		spec, err := p.Parse(protocol.Hash{})
-		require.NoError(t, err)
-		rehearsal := &Service{options: Options{Together: true}}
-		warnings, err := rehearsal.checkPack(ctx, p, &job.Job{Place: s.place(), Study: spec})
-		require.NoError(t, err)
-		namesTheFile("a rehearsal", warnings)
 	})
 }

@@ -17,7 +17,6 @@ import (
 	"consilium/node/service"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
-	"consilium/node/tables"
 	"consilium/protocol"
 	"consilium/testnet/comparison"
 	"consilium/testnet/reference"
@@ -99,11 +98,11 @@ func readHomes(ctx context.Context, members *roster.Roster, homes []string, s *s
 		if s.Helps(members.Name(party)) {
 			continue
 		}
-		work, err := readWork(ctx, job.Place{Home: home, Roster: members, Self: party, Together: true}, s)
+		j, err := job.New(ctx, job.Place{Home: home, Roster: members, Self: party}, s, "")
 		if err != nil {
 			return comparison.Study{}, fmt.Errorf("%s: %w", members.Name(party), err)
 		}
-		asked, rows := rounds.NetworkInput(work)
+		asked, rows := rounds.NetworkInput(j.Work)
 		if question < 1 || question > len(asked) {
 			return comparison.Study{}, errNoNetwork
 		}
@@ -113,22 +112,6 @@ func readHomes(ctx context.Context, members *roster.Roster, homes []string, s *s
 		c.Tables = append(c.Tables, rows)
 	}
 	return c, nil
-}
-
-func readWork(ctx context.Context, place job.Place, s *study.Study) (rounds.Work, error) {
-	snapshot, err := tables.Current(ctx, place.Home)
-	if err != nil {
-		return nil, err
-	}
-	mapping, err := snapshot.Mapping()
-	if err != nil {
-		return nil, err
-	}
-	j, err := job.Check(ctx, place, s, mapping)
-	if err != nil {
-		return nil, err
-	}
-	return j.Work, nil
 }
 
 // addCurves adds each hospital's own curve as far as it has been computed, and scores the joint one on the same patients.

@@ -193,6 +193,14 @@ func (f *Federation) sign(members []rig.Member, t protocol.Thresholds, key *pail
 	return err
 }
 
+// LiftRules gives every home the policy of [rig.LiftRules].
+func (f *Federation) LiftRules() (err error) {
+	for _, m := range f.members {
+		err = errors.Join(err, rig.LiftRules(m.Home))
+	}
+	return err
+}
+
 // Members returns the hospitals, in the order of the tables.
 func (f *Federation) Members() []*Resident { return f.members }
 

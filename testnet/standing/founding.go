@@ -112,7 +112,7 @@ func (f Playground) resume(federation *Federation) (study string, err error) {
 	if study == "" && was.Study != "" && was.Proposed == "" { // the first start was interrupted
 		study = filepath.Join(f.Dir, was.Study)
 	}
-	// ProposeHalf reports a study that cannot be read.
+	// Federation.Propose reports a study that cannot be read.
 	if files, err := service.ReadStudy(study); err == nil && digestStudy(files) == was.Proposed {
 		study = ""
 	}

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/node/invitation"
@@ -34,6 +33,8 @@ type Playground struct {
 	Model     string // "mlp": the study of invented hospitals trains a neural network, slowly enough to watch
 	Scheme    string // of that study; empty: shamir. With paillier, here or in Study, the federation gets the published test key
 	Hybrid    bool   // that study has this key
+
+	LiftRules bool // every home gets the policy of [rig.LiftRules], and keeps it
 
 	Interpreter string // that runs the study's program; empty: the one with which it was checked
 
@@ -68,7 +69,9 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	}
 	if federation != nil {
 		federation.setOpener(&f)
-		study, err = f.resume(federation)
+		if study, err = f.resume(federation); err == nil && f.LiftRules {
+			err = federation.LiftRules()
+		}
 		return federation, study, err
 	}
 
@@ -118,6 +121,9 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	if err == nil {
 		federation.setOpener(&f)
 		err = errors.Join(f.allowPrograms(federation), made.write(f.Dir), federation.Keep())
+	}
+	if err == nil && f.LiftRules {
+		err = federation.LiftRules()
 	}
 	return federation, f.Study, err
 }
@@ -266,37 +272,31 @@ func emptyDir(dir string) error {
 	return err
 }
 
-// ProposeHalf proposes a study at the first hospital, and lets all but the last two approve it.
-func (f *Federation) ProposeHalf(ctx context.Context, file string) (name string, err error) {
+// Propose proposes the study in a file at the first hospital. [Federation.Approve] completes that hospital's approval.
+func (f *Federation) Propose(ctx context.Context, file string) (name string, err error) {
 	files, err := service.ReadStudy(file)
 	if err != nil {
 		return "", &input.Error{Cause: err}
 	}
 
-	all := f.Members()
-	if _, err := all[0].Client().SendDocuments(ctx, file); err != nil {
+	first := f.members[0]
+	if _, err := first.Client().SendDocuments(ctx, file); err != nil {
 		return "", err
 	}
 
 	request := wanted(files)
 	if s, err := study.Read(file); err == nil && s.ExternalReads().IsFolder() { // else the node says what is wrong
-		request.Folder = f.opener.folderOf(all[0].Name, s.ExternalReads().Path)
+		request.Folder = f.opener.folderOf(first.Name, s.ExternalReads().Path)
 	}
-	shown, err := all[0].propose(ctx, request)
+	shown, err := first.propose(ctx, request)
 	if err != nil {
 		return "", err
 	}
 
 	for _, line := range shown.Lines {
 		// A testnet is meant to have a test key, which its command mentions itself.
-		if line.Title == "Warning" && f.opener.Tell != nil && !strings.Contains(line.Text, "is a test key") {
+		if line.Title == "Warning" && f.opener.Tell != nil && line.Text != shown.TestKey {
 			f.opener.Tell("Warning: " + line.Text)
-		}
-	}
-
-	for _, r := range all[1:max(1, len(all)-2)] {
-		if err := r.Approve(ctx, shown.Hash); err != nil {
-			return "", err
 		}
 	}
 	return shown.Name, noteProposed(f.Dir, files, f.opener.Settings.GeneratedName)

@@ -9,18 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/BurntSushi/toml"
-
 	"consilium/internal/base/clock"
 	"consilium/internal/base/words"
-	"consilium/model/outofrange"
 	"consilium/node/results"
 	"consilium/node/service"
-	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/protocol/protocoltest"
 )
@@ -69,16 +64,6 @@ func (f *Federation) Live(
 	return l.report, l.run(ctx)
 }
 
-// wanted returns the request for a study. A testnet consents to an exact training unasked, since one person holds all its tables.
-func wanted(files map[string][]byte) service.Wanted {
-	w := service.Wanted{Person: "testnet", Files: files}
-	var keys study.Study
-	if _, err := toml.Decode(string(files[proposal.StudyFile]), &keys); err == nil && keys.TrainsExactly() { // the node reports a faulty file
-		w.Accept = []string{service.Exact}
-	}
-	return w
-}
-
 // propose submits a study at the hospital named by.
 func (f *Federation) propose(
 	ctx context.Context, files map[string][]byte, by string, faults []protocoltest.Fault, progress func(string),
@@ -90,6 +75,7 @@ func (f *Federation) propose(
 
 	l := &studyRun{
 		federation: f,
+		proposer:   proposer,
 		faults:     faults,
 		progress:   progress,
 		report:     &Outcome{Struck: []string{}, States: map[string]string{}},
@@ -110,6 +96,7 @@ func (f *Federation) propose(
 // studyRun is a study in progress.
 type studyRun struct {
 	federation *Federation
+	proposer   *Resident
 	hash       string
 	faults     []protocoltest.Fault
 	report     *Outcome
@@ -191,53 +178,33 @@ func (l *studyRun) injectFaults(ctx context.Context, when string) error {
 	return nil
 }
 
-// propose proposes a study at this hospital. A testnet has nobody who would read its nominations first.
-func (r *Resident) propose(ctx context.Context, w service.Wanted) (*service.Shown, error) {
-	shown, err := r.Client().Propose(ctx, w)
-	if err == nil && shown.Nominates {
-		err = r.Approve(ctx, shown.Hash)
-	}
-	return shown, err
-}
-
-// Approve approves a study at this hospital, unless it has answered already. It retries while the proposal may be on its way,
-// which takes longer the more nodes share the machine and are still connecting.
-func (r *Resident) Approve(ctx context.Context, hash string) error {
-	ctx, cancel := context.WithTimeout(ctx, max(5*time.Second, time.Duration(len(r.federation.members))*time.Second))
-	defer cancel()
-	for {
-		shown, err := r.Client().Show(ctx, hash[:min(16, len(hash))], "")
-		if err == nil && shown.Mine == "" {
-			folder := r.federation.opener.folderOf(r.Name, shown.Provenance.ReadsAt)
-			reply := service.Reply{Approve: true, Person: "testnet", Hash: shown.Hash, Folder: folder}
-			for _, c := range shown.Consents {
-				if c.Code == service.Exact || strings.HasPrefix(c.Code, outofrange.MergedConsent) { // a rehearsal only mentions these
-					reply.Accept = append(reply.Accept, c.Code)
-				}
-			}
-			_, err = r.Client().Answer(ctx, shown.Hash, reply)
-		}
-		if err == nil {
-			return nil
-		}
-		if pollDelay(ctx) != nil { // it may not have heard of the study yet
-			return fmt.Errorf("approve the study at %s: %w; see %s, and use fewer hospitals if the machine is overloaded", r.Name, err, r.Log())
-		}
-	}
-}
-
-// approve approves at every hospital, and waits for those that have a fault.
+// approve approves at every hospital. The proposer comes first, since nobody else hears of a draft.
 func (l *studyRun) approve(ctx context.Context) error {
-	for _, r := range l.federation.members {
-		for r.Approve(ctx, l.hash) != nil {
-			if err := pollDelay(ctx); err != nil {
-				return err
-			}
+	for _, r := range slices.Concat([]*Resident{l.proposer}, l.federation.members) {
+		if err := l.approveAt(ctx, r); err != nil {
+			return err
 		}
 	}
 
 	l.progress(l.report.Name + " is approved by all")
 	return nil
+}
+
+// approveAt waits for a hospital that has a fault, and for a person who has to consent there.
+func (l *studyRun) approveAt(ctx context.Context, r *Resident) error {
+	for {
+		err := r.Approve(ctx, l.hash)
+		if pending, isPending := errors.AsType[*PendingError](err); isPending {
+			l.progress(pending.Error())
+			return r.awaitDecision(ctx, pending)
+		}
+		if err == nil || errors.As(err, new(*RefusalError)) {
+			return err
+		}
+		if err := pollDelay(ctx); err != nil {
+			return err
+		}
+	}
 }
 
 func pollDelay(ctx context.Context) error {

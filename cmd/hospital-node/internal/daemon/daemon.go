@@ -29,7 +29,6 @@ type Config struct {
 	Home     string
 	Settings node.Settings
 	Roster   string // a file to use in place of the home's roster, or ""
-	Together bool   // see service.Options
 
 	Logger    *slog.Logger
 	Progressf func(format string, args ...any) // gets lines for the operator
@@ -151,9 +150,8 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 	// The page needs the service, and the service's routes need the page, so the callback reads pages only when it runs.
 	var pages *page.Server
 	s, err := service.New(h, service.Options{
-		Routes:   func(all *http.ServeMux) { pages.Routes(all) },
-		Together: d.Together,
-		Rounds:   d.Rounds,
+		Routes: func(all *http.ServeMux) { pages.Routes(all) },
+		Rounds: d.Rounds,
 		Ready: func() {
 			if d.Ready != nil {
 				d.Ready(h)
@@ -174,9 +172,7 @@ func (d *daemon) serve(ctx context.Context, r *roster.Roster) (_ *Report, change
 	}
 	d.notifier.SetPage(pages.URL())
 
-	if !d.Together { // the homes of a testnet are thrown away
-		h.Go(func() { keepReserve(ctx, d.Home) })
-	}
+	h.Go(func() { keepReserve(ctx, d.Home) })
 
 	d.StopMonitor()
 	err = s.Run(ctx)

@@ -68,7 +68,6 @@ func runService(ctx context.Context, a *cli.App, f *runFlags) (*daemon.Report, e
 		Home:        f.home,
 		Settings:    settings,
 		Roster:      f.roster,
-		Together:    f.control > 0,
 		Logger:      a.Logger(),
 		Progressf:   a.Progressf,
 		StopMonitor: stopMonitor,
