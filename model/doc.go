@@ -7,9 +7,10 @@
 //   - Package table reads a hospital's CSV file or workbook against the data dictionary that all hospitals share.
 //   - Package analysis fits what is asked in R's notation: glm, coxph, table1, nnet and more. Package report prints its answers,
 //     and package fitted predicts from them.
-//   - The model of hospital-node's --outcome is an nnet of package analysis. Network.Gradient in internal/neural backpropagates,
-//     analysis.Encode turns the gradient into integers for the secure sum, and takeStep and move in analysis/internal/nnet compute
-//     the next weights. See "The path of a gradient" in docs/design/architecture.md.
+//   - The model of hospital-node's --outcome is an nnet of package analysis. By default analysis/internal/adaptive fits it, from sums
+//     that package privacy clips and adds noise to. With --exact, [neural.Network.Gradient] backpropagates, [analysis.Encode] turns the
+//     gradient into integers for the secure sum, and analysis/internal/nnet/train.go computes the next weights. See "The path of a
+//     gradient" in docs/design/architecture.md.
 //   - This package trains regressions and multilayer perceptrons on a [Task], by [FedSGD], [FedAvg] or [Newton]. [Replay] runs
 //     such a training in the clear. Tasks are the built-in examples of the demo and the poster, and --outcome does not use them.
 //
@@ -28,7 +29,7 @@
 //	}
 //	terms := question.Answer(known)[0].Terms
 //
-// The remaining packages (cholesky, cut, disclosure, formula, newton, onnx, plain, privacy, ranking) are parts of these.
+// The remaining packages, such as formula, disclosure and onnx, are parts of these.
 //
 // # Files
 //

@@ -1,15 +1,13 @@
 // Package testnet runs the hospitals of a federation on one machine, as real nodes with their own keys, stores and connections. It
 // injects faults at a given round and phase, and compares the results with the same computation in the clear.
 //
-// Start with [Demo] to train a task, [Ask] for statistical questions, [Train] for a user's training program, or [Run] for a
-// manifest. [Found] makes a federation that keeps running, and [Simulation] runs the protocol's state machine without nodes.
+// Start with [Manifest.Rehearse] for a demo, [Run] for a manifest's file, or [Sweep] for absences in time. [standing.Found] makes a
+// federation that keeps running.
 //
 // # Files
 //
 // Every run begins as a [Manifest], from which manifestReader.scenario (manifest.go) builds the scenario. `hospital-node demo` enters by
-// [Manifest.Rehearse], and Demo, Ask and Train convert their options for the same reader. Only exact questions, and those on secret
-// shares, build their own scenario, because no study can ask them in that way. Each kind of study has its options and workload in one
-// group:
+// [Manifest.Rehearse]. Each kind of study has its options and workload in one group:
 //
 //	demo*        the model of a task, as `hospital-node demo` trains it
 //	ask*         statistical questions, from sums or on secret shares
@@ -26,7 +24,7 @@
 //	verify.go    the checks of a finished run against the computation in the clear
 //	report*      the results as JSON, text and HTML, and the lines of progress
 //
-// federation*.go (`testnet up`) and simulation.go (`sim`) need no scenario. They export the packages under internal.
+// Package standing (`testnet up`) and simulation.go (`sim`) need no scenario.
 //
 // # The path of a fault
 //
@@ -40,10 +38,10 @@
 //
 // # Faults in a running testnet
 //
-// `hospital-node testnet strike pause:east` takes another path, which has no scenario. [AskUp] (federation.go) sends the order over a
-// socket to the process of `testnet up`, where Federation.execute (internal/standing/server.go) receives it. Resident.Strike
-// (internal/standing/resident.go) injects the fault: by a signal to the node's process for kill and pause, and otherwise by an order
-// on its control socket, which Control.executeOrders (internal/rig/control.go) carries out inside the node. Federation.Part makes a
-// partition, and Resident.Heal ends a fault. The buttons of the testnet's page go through Console.Strike
-// (internal/standing/console.go), which can also hold a fault back until the hospital is about to enter a phase.
+// `hospital-node testnet strike pause:east` takes another path, which has no scenario. [standing.Send] sends the order over a socket to
+// the process of `testnet up`, where Federation.execute (standing/server.go) receives it. [standing.Resident.Strike] injects the fault:
+// by a signal to the node's process for kill and pause, and otherwise by an order on its control socket, which Control.executeOrders
+// (rig/control.go) carries out inside the node. [standing.Federation.Part] makes a partition, and [standing.Resident.Heal] ends a fault.
+// The buttons of the testnet's page go through [standing.Console.Strike], which can also hold a fault back until the hospital is about to
+// enter a phase.
 package testnet
