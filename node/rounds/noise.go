@@ -85,7 +85,7 @@ func (p *part) noisyUpdate(round uint64, state []byte, surplus int) (protocol.Ve
 	table := ""
 	var err error
 	if p.Sums != nil {
-		if table, err = p.Sums.Content(); err != nil {
+		if table, err = p.Sums.content(); err != nil {
 			return nil, err
 		}
 	}
@@ -149,7 +149,7 @@ func (p *part) addNoise(state []byte, update protocol.Vector) error {
 
 	// A study that was started by hand can be restarted on another table. The noise depends on the table, so that equal answers
 	// cannot disclose that its patients are the same.
-	table, err := p.Sums.Content()
+	table, err := p.Sums.content()
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func (g guard) Pay(a driver.Attempt) error {
 
 func (p *part) bill() (budget.Bill, error) {
 	s := p.Study
-	table, err := p.Sums.Content()
+	table, err := p.Sums.content()
 	return budget.Bill{
 		Study:      s.Name,
 		Hash:       cmp.Or(p.Recorded, s.Hash()).String(),
