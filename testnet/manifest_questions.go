@@ -10,7 +10,9 @@ import (
 	"path/filepath"
 	"slices"
 
+	"consilium/model/outcome"
 	"consilium/model/table"
+	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -214,7 +216,9 @@ func (r *questionsReader) makeJobs(s *scenario) error {
 	for _, text := range slices.Sorted(maps.Keys(refusals)) {
 		err = errors.Join(err, refusals[text])
 	}
-	if err != nil {
+	if _, isSpent := errors.AsType[*budget.SpentError](err); isSpent && !s.liftsRules {
+		return fmt.Errorf("%w\n--lift-rules gives the hospitals of a rehearsal the largest budget", err)
+	} else if err != nil {
 		return err
 	}
 
@@ -227,7 +231,15 @@ func (r *questionsReader) makeJobs(s *scenario) error {
 		c.Names = append(c.Names, r.sources[i].Name)
 		c.Tables = append(c.Tables, cmp.Or(rows, j.Patients))
 	}
-	c.Notes = append(cohort.DescribeReading(reports, c.Tables, r.asked(), c.Drafted != ""), c.Notes...)
+
+	asked := r.asked()
+	asked.Variables = outcome.Except(asked.Variables, outcome.Subtracted(asked.Questions))
+	c.Notes = append(cohort.DescribeReading(reports, c.Tables, asked, c.Drafted != ""), c.Notes...)
+	for i, j := range s.jobs {
+		for _, sentence := range j.OutOfRange {
+			c.Notes = append(c.Notes, r.sources[i].Name+": "+sentence)
+		}
+	}
 	return nil
 }
 

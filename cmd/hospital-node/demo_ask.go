@@ -28,8 +28,9 @@ import (
 // liftAdvice follows a refusal by a disclosure rule.
 const liftAdvice = "A study of these tables would be refused in the same way. To rehearse without the disclosure rules, add --lift-rules."
 
-// runAsk puts questions to hospitals on this machine, and repeats the warnings after their answers. model is that of --outcome, or nil.
-func runAsk(ctx context.Context, a *cli.App, d *design, m testnet.Manifest, model *outcome.Model, warnings []string) (any, error) {
+// runAsk puts questions to hospitals on this machine, and repeats the warnings after their answers.
+func runAsk(ctx context.Context, a *cli.App, d *design, r prepared) (any, error) {
+	m, model, warnings := r.manifest, r.model, r.warnings
 	page := reports.Page{Name: m.Study.Name, Population: m.Study.Population}
 	if d.kind != fileKind {
 		page.Name = cmp.Or(d.keys.Name, "Demonstration")

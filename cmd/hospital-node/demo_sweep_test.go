@@ -17,7 +17,7 @@ func sweepManifest(t *testing.T, args ...string) (testnet.Manifest, error) {
 	if err != nil {
 		return testnet.Manifest{}, err
 	}
-	return d.manifest()
+	return d.manifest(d.tables)
 }
 
 // Every flag that demo accepts beside --away reaches the manifest.

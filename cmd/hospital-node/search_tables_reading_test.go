@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"consilium/cmd/hospital-node/internal/draft"
+
 	"consilium/internal/test/drawn"
 	"consilium/model/outcome"
 	"consilium/model/table"
@@ -32,30 +34,37 @@ func (e *episode) dictionaryFlags() []string {
 	if !e.HasDictionary {
 		return nil
 	}
-	draft, _ := e.design(proposeCommand).draftDictionary(e.t.Context(), table.Mapping{File: e.files[0]}, false) // the rehearsal then fails
-	return []string{"--dictionary", e.write("dictionary.toml", draft.text)}
+	d, _ := e.design(proposeCommand).request().DraftDictionary(e.t.Context(), table.Mapping{File: e.files[0]}, "") // the rehearsal then fails
+	return []string{"--dictionary", e.write("dictionary.toml", d.Text)}
 }
 
+// checkDemo drafts a rehearsal's study, and reads the tables as its nodes do.
 func (e *episode) checkDemo(arguments ...string) error {
 	d := e.design(demoCommand, slices.Concat(arguments, e.dictionaryFlags())...)
-	if err := d.fitQuestions(e.t.Context()); err != nil {
+	folder, err := draft.Rehearse(e.t.Context(), d.request(), d.draftTables(d.tables))
+	if err != nil {
 		return e.judgeRefusal(err)
 	}
-	m := d.resolved
-
-	// A demo pools the hospitals' texts, so only its forecast can notice that one of them has words or columns of its own.
-	warnings := func() string { return strings.Join(d.foretell(e.t.Context()).warnings, "\n") }
-	for site, rows := range m.Tables {
-		if err := cmp.Or(e.checkPatients(rows, site), e.compare(rows, e.Rows(site), warnings)); err != nil {
-			return onPath(fmt.Sprint("hospital ", site), err)
-		}
+	defer folder.Remove()
+	s, err := study.Read(folder.File())
+	if err != nil {
+		return err
 	}
-	return cmp.Or(e.checkVariables(m), e.checkSecrets(cohort.Describe(m.Dictionary)), onPath("predict", e.checkNewPatients(m)))
+
+	m := folder.Model
+	failures := []error{e.checkVariables(m), e.checkSecrets(cohort.Describe(m.Dictionary)), onPath("predict", e.checkNewPatients(m))}
+	if len(d.tables) == 1 {
+		return cmp.Or(e.checkParts(s, d.tables[0]), cmp.Or(failures...))
+	}
+	for site, file := range d.tables {
+		failures = append(failures, onPath(fmt.Sprint("hospital ", site), e.checkNode(s, site, fmt.Sprintf("file = %q\n", file))))
+	}
+	return cmp.Or(failures...)
 }
 
 func (e *episode) checkProposal(pooled string) error {
 	d := e.design(proposeCommand)
-	s, err := d.studyAt(e.t.Context(), &table.Mapping{File: e.files[0]})
+	folder, s, err := proposalAt(e.t, d, e.files[0])
 	if err != nil {
 		return e.judgeRefusal(err)
 	}
@@ -63,13 +72,13 @@ func (e *episode) checkProposal(pooled string) error {
 		return errors.New("a private draft has a range")
 	}
 
-	failures := []error{e.checkVariables(d.resolved), e.checkSecrets(cohort.Describe(s.Variables())), e.checkRespelling(s)}
+	failures := []error{e.checkVariables(folder.Model), e.checkSecrets(cohort.Describe(s.Variables())), e.checkRespelling(s)}
 	for site, file := range e.files {
 		failures = append(failures,
 			onPath(fmt.Sprint("node ", site), e.checkNode(s, site, fmt.Sprintf("file = %q\n", file))),
 			onPath(fmt.Sprint("drafted mapping ", site), e.checkDraftedMapping(d, s, site)))
 	}
-	return cmp.Or(cmp.Or(failures...), onPath("parts of one table", e.checkParts(s, pooled)), onPath("predict", e.checkNewPatients(d.resolved)))
+	return cmp.Or(cmp.Or(failures...), onPath("parts of one table", e.checkParts(s, pooled)), onPath("predict", e.checkNewPatients(folder.Model)))
 }
 
 // checkRespelling checks that a comparison asks the same with other blanks, brackets and decimals.
@@ -79,7 +88,7 @@ func (e *episode) checkRespelling(s *study.Study) error {
 	}
 
 	term := "(" + wholeAtEnd.ReplaceAllString(e.Term(), " $1.0") + " )"
-	again, err := e.design(proposeCommand, "--outcome", term).studyAt(e.t.Context(), &table.Mapping{File: e.files[0]})
+	_, again, err := proposalAt(e.t, e.design(proposeCommand, "--outcome", term), e.files[0])
 	if err == nil && again.Repeats(s) == nil {
 		err = fmt.Errorf("%s does not count as asked before", again.Questions()[0].Text)
 	}
@@ -102,7 +111,7 @@ func (e *episode) checkNode(s *study.Study, site int, mapping string) error {
 		return err
 	}
 	if report.Err() == nil {
-		return cmp.Or(checkColumnsAreDistinct(s, report), e.checkPatients(rows, site), e.compare(rows, e.Rows(site), nil))
+		return cmp.Or(checkColumnsAreDistinct(s, report), e.checkPatients(rows, site), e.compare(rows, e.Rows(site)))
 	}
 
 	advised := mapping
@@ -144,7 +153,7 @@ func checkColumnsAreDistinct(s *study.Study, report *table.Report) error {
 }
 
 func (e *episode) checkDraftedMapping(d *design, s *study.Study, site int) error {
-	m := &table.Mapping{File: e.files[site], Options: table.Options{Training: outcome.TrainingOf(d.calls(), nil)}}
+	m := &table.Mapping{File: e.files[site], Options: table.Options{Training: outcome.TrainingOf(d.request().Calls(), nil)}}
 	draft, err := table.Describe(e.t.Context(), m, s.Variables())
 	switch {
 	case err != nil:
@@ -158,13 +167,16 @@ func (e *episode) checkDraftedMapping(d *design, s *study.Study, site int) error
 
 // checkParts reads the files into which a testnet would divide one table.
 func (e *episode) checkParts(s *study.Study, pooled string) error {
-	parts, remove, err := cohort.Mappings(e.t.Context(), "", []string{pooled}, 0, cohort.Asked{Split: drawn.SiteColumn})
+	parts, err := cohort.SplitFile(e.t.Context(), e.t.TempDir(), "", pooled, 0, cohort.Asked{Split: drawn.SiteColumn})
 	if err != nil {
 		return e.judgeRefusal(err)
 	}
-	defer remove()
 
-	for site, m := range parts {
+	for site, file := range parts.Mappings {
+		m, err := table.MappingOf(file)
+		if err != nil {
+			return err
+		}
 		rows, report, err := job.Read(e.t.Context(), m, s)
 		if err != nil {
 			return err
@@ -172,7 +184,7 @@ func (e *episode) checkParts(s *study.Study, pooled string) error {
 		if report.Err() != nil {
 			return e.judgeRefusal(report.Err())
 		}
-		if err := cmp.Or(e.checkPatients(rows, site), e.compare(rows, e.Rows(site), nil)); err != nil {
+		if err := cmp.Or(e.checkPatients(rows, site), e.compare(rows, e.Rows(site))); err != nil {
 			return err
 		}
 	}
@@ -190,7 +202,7 @@ func (e *episode) checkNewPatients(m *outcome.Model) error {
 		case report.Err() != nil:
 			return e.judgeRefusal(report.Err())
 		}
-		return onPath(fmt.Sprintf("%d rows of %q", len(patients), inputs), e.compare(rows, patients, nil))
+		return onPath(fmt.Sprintf("%d rows of %q", len(patients), inputs), e.compare(rows, patients))
 	}
 
 	all := e.Rows(drawn.New)

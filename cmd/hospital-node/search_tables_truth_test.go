@@ -38,11 +38,6 @@ func namesColumn(message string, c *drawn.Column) bool {
 	return strings.Contains(" "+table.PlainName(message, " ")+" ", " "+table.PlainName(label, " ")+" ")
 }
 
-// warnsOf reports whether a forecast names a column. One that foretells a refusal gives only the first table's reason.
-func warnsOf(forecast string, c *drawn.Column) bool {
-	return namesColumn(forecast, c) || strings.Contains(forecast, "would refuse this study")
-}
-
 // checkVariables checks that a model has each column in its true role.
 func (e *episode) checkVariables(m *outcome.Model) error {
 	roles := map[*drawn.Column]drawn.Role{}
@@ -108,8 +103,8 @@ func isOutOfScale(c *drawn.Column) bool {
 	return 3*table.CountValues(c.Values, func(x float64) bool { return x > 0 && x < 1e-6 || x > table.NoRange[1] }) > len(c.Values)
 }
 
-// compare checks that a table has some patients' true values. warnings, unless it is nil, returns what a demo has warned of.
-func (e *episode) compare(t *table.Table, patients []int, warnings func() string) error {
+// compare checks that a table has some patients' true values.
+func (e *episode) compare(t *table.Table, patients []int) error {
 	if t.Rows != len(patients) {
 		return fmt.Errorf("%d patients are read as %d", len(patients), t.Rows)
 	}
@@ -125,13 +120,7 @@ func (e *episode) compare(t *table.Table, patients []int, warnings func() string
 			continue
 		}
 
-		err := e.compareColumn(t, &v, c, patients)
-		isUnread := table.CountValues(t.Columns[v.Name], math.IsNaN) == t.Rows
-		switch {
-		case err == nil:
-		case c.Doubt != "" && warnings != nil && (c.Levels != nil || isUnread) && warnsOf(warnings(), c):
-			e.excuse("a demo warns: %s", c.Doubt)
-		default:
+		if err := e.compareColumn(t, &v, c, patients); err != nil {
 			return err
 		}
 	}

@@ -25,7 +25,7 @@ func TestOutcomeIsPrivateUnlessItSaysExact(t *testing.T) {
 			if s.Privacy != nil {
 				got = s.Privacy.Epsilon
 			}
-			if call := d.calls()[0]; got != want || strings.Contains(call, "adaptive") != (want > 0) {
+			if call := d.request().Calls()[0]; got != want || strings.Contains(call, "adaptive") != (want > 0) {
 				t.Errorf("%s %s has epsilon %v and the call %s, want epsilon %v", commandLabels[command], flags, got, call, want)
 			}
 		}

@@ -157,7 +157,7 @@ func TestAProgramIsPackedAndProposed(t *testing.T) {
 	w.expect(w.run(exitInput, "model export --home testnet/bern --study "+name), name+"/model.safetensors")
 
 	// A doubt does not hide the study that its line has given, even if that has another pack.
-	packed := filepath.Join(filepath.Base(filepath.Dir(draft[0])), packedProgramFile)
+	packed := filepath.Join(filepath.Base(filepath.Dir(draft[0])), "program.toml")
 	w.write(packed, "faults = ['A finding of another release.']\n"+w.read(packed))
 	w.run(exitOK, "study propose --home testnet/bern --exact "+draft[0])
 	w.expect(w.run(exitOK, propose+" --file words.json"), "Nothing was proposed")

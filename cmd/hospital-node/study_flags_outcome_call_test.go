@@ -8,9 +8,10 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/draft"
+
 	"consilium/internal/base/words"
 	"consilium/internal/test/require"
-	"consilium/model/outcome"
 	"consilium/model/table"
 )
 
@@ -30,35 +31,33 @@ func scores(isTotal bool) string {
 	return text
 }
 
-// proposalOf returns the design and the study files of a line at a hospital with an export, which has stored the questions of some designs.
-func proposalOf(t *testing.T, line, export string, earlier ...*design) (d *design, written string, equivalent []string) {
-	folder, err := newStudyFolder([]byte(scoreDictionary))
+// proposalOf returns the call and the study files of a line at a hospital with an export, which has stored some questions.
+func proposalOf(t *testing.T, line, export string, stored ...string) (call, written string, equivalent []string) {
+	folder, err := draft.New(draft.Dictionary{Text: []byte(scoreDictionary), IsGiven: true})
 	require.NoError(t, err)
-	defer folder.remove()
-	rows, _, err := table.Read([]byte(export), &table.Mapping{}, folder.dictionary)
-	require.NoError(t, err)
+	defer folder.Remove()
+	folder.ReadTable(t.Context(), &table.Mapping{Options: table.Options{Loaded: []byte(export)}})
 
-	d, _, err = parseDesign(t, proposeCommand, line)
+	d, _, err := parseDesign(t, proposeCommand, line)
 	require.NoError(t, err)
-	for _, other := range earlier {
-		d.storedQuestions = append(d.storedQuestions, other.outcomeCall().Text)
-	}
-	require.NoError(t, folder.writeStudy(d, outcome.Data{Dictionary: folder.dictionary, IsGiven: true, Tables: []*table.Table{rows}}))
+	r := d.request()
+	r.Stored = stored
+	require.NoError(t, folder.Write(r))
 
-	text, err := os.ReadFile(folder.studyFile())
+	text, err := os.ReadFile(folder.File())
 	require.NoError(t, err)
-	for _, other := range folder.equivalent {
+	for _, other := range folder.Equivalent {
 		equivalent = append(equivalent, string(other))
 	}
-	return d, string(text), equivalent
+	return folder.Model.Call.Text, string(text), equivalent
 }
 
 func TestALineFindsItsStudyWhateverThatHasSubtracted(t *testing.T) {
 	for _, line := range []string{"--outcome y --exact", "--outcome y --exact --name risk"} {
 		with, withText, _ := proposalOf(t, line, scores(true))
 		without, withoutText, _ := proposalOf(t, line, scores(false))
-		(&workspace{t: t}).expect(with.outcomeCall().Text, "nnet(y ~ . - total, decay = 1.25,")
-		(&workspace{t: t}).expect(without.outcomeCall().Text, "nnet(y ~ ., decay = 1.5,")
+		(&workspace{t: t}).expect(with, "nnet(y ~ . - total, decay = 1.25,")
+		(&workspace{t: t}).expect(without, "nnet(y ~ ., decay = 1.5,")
 
 		if _, _, equivalent := proposalOf(t, line, scores(false), with); !slices.Contains(equivalent, withText) {
 			t.Errorf("%s misses its study without the total: %q", line, equivalent)
@@ -75,7 +74,7 @@ func TestALineFindsItsStudyWhateverThatHasSubtracted(t *testing.T) {
 	}
 }
 
-func TestADemoReadsAsNodesWouldWhereTheDictionaryComputesAnInput(t *testing.T) {
+func TestACallIsStrictWhereTheDictionaryComputesAnInput(t *testing.T) {
 	export := strings.Replace(scores(false), "\n0,0,", "\n50,0,", 1)
 	for computed, isTolerant := range map[string]bool{
 		"": true,
@@ -86,14 +85,12 @@ func TestADemoReadsAsNodesWouldWhereTheDictionaryComputesAnInput(t *testing.T) {
 		require.NoError(t, os.WriteFile(dictionary, []byte(strings.Replace(scoreDictionary, "e = {range = [0, 9]}\n", computed, 1)), 0o600))
 		own := strings.Replace(export, ",e,", ",raw,", 1)
 
-		d, printed := prepareDemo(t, writeTables(t, own, own, own)+"--outcome y --exact --dictionary "+words.Shell(dictionary))
-		if d.resolved == nil {
+		m, printed := prepareDemo(t, writeTables(t, own, own, own)+"--outcome y --exact --dictionary "+words.Shell(dictionary))
+		if m == nil {
 			t.Fatal(printed)
 		}
-		rehearsed := d.resolved.Tables[0].Columns["a"][0]
-		real := d.foretell(t.Context()).forecast.Tables[0].Columns["a"][0]
-		if table.ValueBits(rehearsed) != table.ValueBits(real) || (real == 6) != isTolerant || strings.Contains(printed, "TRUE is left out") && isTolerant {
-			t.Errorf("with %q, a demo reads %v and a node %v:\n%s", computed, rehearsed, real, printed)
+		if m.Call.IsTolerant() != isTolerant || strings.Contains(printed, "TRUE is left out") && isTolerant {
+			t.Errorf("with %q, the call is %s:\n%s", computed, m.Call.Text, printed)
 		}
 	}
 }

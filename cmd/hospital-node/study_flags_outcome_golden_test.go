@@ -3,14 +3,15 @@ package main
 import (
 	"crypto/sha256"
 	"fmt"
-	"io"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
-	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/cmd/hospital-node/internal/draft"
+
 	"consilium/internal/base/words"
 	"consilium/internal/test/golden"
 	"consilium/internal/test/long"
@@ -58,14 +59,14 @@ func TestTheCallsOfOutcomeKeepTheirBytes(t *testing.T) {
 	t.Parallel()
 	dictionary := strings.Replace(scoreDictionary, "e = {range = [0, 9]}", "e = {range = [0, 9], step = 1}", 1) +
 		"day = {range = [2020-01-01, 2021-01-01]}\n"
-	folder, err := newStudyFolder([]byte(dictionary))
+	folder, err := draft.New(draft.Dictionary{Text: []byte(dictionary)})
 	require.NoError(t, err)
-	defer folder.remove()
+	defer folder.Remove()
 
 	export := strings.Replace(strings.ReplaceAll(scores(true), "\n", ",2020-05-05\n"), "2020-05-05", "day", 1)
-	rows, _, err := table.Read([]byte(export), &table.Mapping{}, folder.dictionary)
+	rows, _, err := table.Read([]byte(export), &table.Mapping{}, folder.Data.Dictionary)
 	require.NoError(t, err)
-	data := outcome.Data{Dictionary: folder.dictionary, Tables: []*table.Table{rows}}
+	folder.Data.Tables = []*table.Table{rows}
 
 	var out strings.Builder
 	legend := callLegend{}
@@ -83,11 +84,11 @@ func TestTheCallsOfOutcomeKeepTheirBytes(t *testing.T) {
 		}
 
 		d, _, err := parseDesign(t, command, exactUnlessPrivate(line))
-		if err != nil || folder.writeStudy(d, data) != nil {
+		if err != nil || folder.Write(d.request()) != nil {
 			continue
 		}
 
-		fmt.Fprintf(&out, "%s\n%s", line, fmt.Sprintln("   ", folder.generatedName, legend.keyOf(d.resolved.Call)))
+		fmt.Fprintf(&out, "%s\n%s", line, fmt.Sprintln("   ", folder.GeneratedName, legend.keyOf(folder.Model.Call)))
 	}
 
 	for _, key := range slices.Sorted(maps.Keys(legend)) {
@@ -125,53 +126,39 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 	t.Parallel()
 	file := writeTables(t, oddHeaders())
 
-	demo := func(line string) (*design, string, error) {
+	demo := func(line string) (*draft.Folder, error) {
 		d, _, err := parseDesign(t, demoCommand, file+line)
 		if err != nil {
-			return nil, "", err
+			return nil, err
 		}
-		return d, "-", d.fitQuestions(t.Context())
-	}
-	propose := func(line string) (*design, string, error) {
-		d, _, err := parseDesign(t, proposeCommand, line)
-		if err != nil {
-			return nil, "", err
-		}
-		s, err := d.studyAt(t.Context(), &table.Mapping{File: words.SplitCommand(file)[0]})
-		if err != nil {
-			return nil, "", err
-		}
-		if got := study.QuestionsInOrder(s.Analysis)[0]; got != d.outcomeCall().Text {
-			t.Errorf("%s proposes %s, but prints %s", line, got, d.outcomeCall().Text)
-		}
-		return d, s.Name, nil
-	}
-	up := func(line string) (*design, string, error) {
-		d, _, err := parseDesign(t, upCommand, file+line)
-		if err != nil {
-			return nil, "", err
-		}
-		f := &upFlags{design: *d}
-		f.Dir = t.TempDir()
-		folder, err := f.writeStudy(t.Context(), &cli.App{Stdout: io.Discard, Stderr: io.Discard})
-		if err != nil {
-			return nil, "", err
-		}
-		defer folder.remove()
-		return &f.design, folder.generatedName, nil
+		folder, err := draft.Rehearse(t.Context(), d.request(), d.draftTables(d.tables))
+		folder.Remove()
+		return folder, err
 	}
 
 	var out strings.Builder
 	for _, spelling := range outcomeSpellings {
 		for _, line := range combinations([]string{"--outcome " + words.Shell(spelling)}, []string{"", "--privacy 3"}) {
 			fmt.Fprintln(&out, line)
-			for i, prepare := range []func(string) (*design, string, error){demo, propose, up} {
-				if d, name, err := prepare(exactUnlessPrivate(line)); err == nil {
-					model, _, _ := strings.Cut(d.outcomeCall().Text, ", missing") // the other test has the options
-					model = strings.Replace(model, ", revision = 5", "", 1)
-					fmt.Fprintln(&out, "   ", []string{"demo", "propose", "up"}[i], name, model)
-				}
+			d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate(line))
+			if err != nil {
+				continue
 			}
+
+			proposed, s, err := proposalAt(t, d, words.SplitCommand(file)[0])
+			rehearsed, refusal := demo(exactUnlessPrivate(line))
+			if (err == nil) != (refusal == nil) || err == nil && !reflect.DeepEqual(rehearsed.Keys, proposed.Keys) {
+				t.Errorf("%s: a proposal (%v) and a rehearsal (%v) differ", line, err, refusal)
+			}
+			if err != nil {
+				continue
+			}
+
+			if got := study.QuestionsInOrder(s.Analysis)[0]; got != proposed.Model.Call.Text {
+				t.Errorf("%s proposes %s, but prints %s", line, got, proposed.Model.Call.Text)
+			}
+			model, _, _ := strings.Cut(proposed.Model.Call.Text, ", missing") // the other test has the options
+			fmt.Fprintln(&out, "   ", "propose", s.Name, strings.Replace(model, ", revision = 5", "", 1))
 		}
 	}
 	golden.Compare(t, "testdata/outcome_spellings.golden", out.String())

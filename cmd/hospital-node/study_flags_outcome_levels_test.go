@@ -35,18 +35,13 @@ func biopsies(untested string, shift int) outcome.Data {
 	return outcome.Data{Dictionary: d, Tables: []*table.Table{rows}}
 }
 
-func resolveAmong(t *testing.T, flags string, data outcome.Data, stored ...string) *outcome.Model {
-	t.Helper()
-	return designAmong(t, flags, data, stored...).resolved
-}
-
-func designAmong(t *testing.T, flags string, data outcome.Data, stored ...string) *design {
+func resolveAmong(t *testing.T, flags string, data outcome.Data) *outcome.Model {
 	t.Helper()
 	d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate("--outcome y "+flags))
 	require.NoError(t, err)
-	d.storedQuestions = stored
-	require.NoError(t, d.resolveOutcome(data))
-	return d
+	m, err := d.request().Resolve(data)
+	require.NoError(t, err)
+	return m
 }
 
 func TestOutcomeListsLevelsOnlyWhereTheyApply(t *testing.T) {

@@ -17,22 +17,14 @@ const privateSweepLine = "../../examples/dropouts/patients.csv --outcome readmit
 
 func TestAPrivateSweepIsRefusedOnlyWhereItMust(t *testing.T) {
 	for flags, want := range map[string]string{
-		"--privacy 3": "",
-		"--privacy 3 --drop 2@train22 --drop 3@31": "",
-		"--privacy 3 --drop 2@train23":             "end before that fault",
-		"--privacy 3 --drop 2@33+1":                "end before that fault",
-		"--privacy 0.36":                           "would learn from all patients",
-		"--privacy 0.1":                            "end after its count",
+		"--privacy 3 --drop 2@train23": "the training has rounds 1 to 22",
+		"--privacy 3 --drop 2@33+1":    "the questions have rounds 0 to",
+		"--privacy 0.36":               "for the count to pass in every run",
+		"--privacy 0.1":                "end after its count",
 	} {
-		d, _, err := parseDesign(t, sweepCommand, privateSweepLine+flags)
-		require.NoError(t, err)
-		require.NoError(t, d.fitQuestions(t.Context()))
-
-		err = d.checkPrivateSweep()
-		if (err != nil) != (want != "") || err != nil && !(strings.Contains(err.Error(), want) && strings.Contains(err.Error(), "--exact")) {
-			t.Errorf("%s: got %v, want %q", flags, err, want)
-		}
+		(&workspace{t: t}).expect(typeCommand(t, exitInput, strings.Fields("sim "+privateSweepLine+flags)...), want)
 	}
+	typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--drop 2@train22 --drop 2@31+1")...)
 }
 
 func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {

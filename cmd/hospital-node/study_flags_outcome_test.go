@@ -10,6 +10,11 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/draft"
+	"consilium/model/table"
+	"consilium/node/study"
+	"consilium/testnet/rehearsal"
+
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/test/long"
@@ -49,21 +54,47 @@ func writeTables(t *testing.T, texts ...string) (files string) {
 	return files
 }
 
-// prepareDemo does what a demo does before its nodes start, and returns what it would print around their result.
-func prepareDemo(t *testing.T, line string) (*design, string) {
+// prepareDemo does what a demo does before its nodes start. It returns what that prints, or the error and no model.
+func prepareDemo(t *testing.T, line string) (*outcome.Model, string) {
 	d, _, err := parseDesign(t, demoCommand, line)
-	if err == nil {
-		err = d.fitQuestions(t.Context())
-	}
 	if err != nil {
-		return d, err.Error()
+		return nil, err.Error()
 	}
+	files, remove, err := spoolTables(t.Context(), d.tables)
+	require.NoError(t, err)
+	defer remove()
 
 	var out strings.Builder
 	a := &cli.App{Stdout: &out, Stderr: &out, Verbose: true}
-	d.explainOutcome(a)
-	d.foretell(t.Context()).withRules().print(a, "")
-	return d, out.String()
+	r, err := d.prepare(t.Context(), a, files)
+	if err == nil {
+		err = r.manifest.Check(t.Context(), rehearsal.Demo{Progress: a.Progressf})
+	}
+	if err != nil {
+		return nil, out.String() + err.Error()
+	}
+	return r.model, out.String()
+}
+
+// proposalAt returns the folder and the study that a hospital with one table would propose as its first.
+func proposalAt(t *testing.T, d *design, file string) (*draft.Folder, *study.Study, error) {
+	own := table.Mapping{File: file}
+	dictionary, err := d.request().DraftDictionary(t.Context(), own, "")
+	if err != nil {
+		return nil, nil, err
+	}
+	folder, err := draft.New(dictionary)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer folder.Remove()
+
+	folder.ReadTable(t.Context(), &own)
+	if err := folder.Write(d.request()); err != nil {
+		return nil, nil, err
+	}
+	s, err := study.Read(folder.File())
+	return folder, s, err
 }
 
 func TestOutcomeAccountsForEveryColumn(t *testing.T) {
@@ -71,23 +102,23 @@ func TestOutcomeAccountsForEveryColumn(t *testing.T) {
 	const sound = "--without 'futime,site of relapse' "
 	for flags, wanted := range map[string][]string{
 		"": {
-			"nnet(course ~ . - X - admitted,", "The dot stands for Age, alk.phos, futime, sex and site_of_relapse.",
-			`"patient_id": it identifies`, `"dialysis": all values but "0" are rare`, `"X": it numbers the rows`, `"admitted": it is a date`,
+			"nnet(course ~ . - x - admitted,", "The dot stands for age, alk_phos, futime, sex and site_of_relapse.",
+			`"patient_id": it identifies`, `"dialysis": all values but "0" are rare`, `"x": it numbers the rows`, `"admitted": it is a date`,
 			`The event is course = stable; --outcome 'course == "relapse"' takes`,
 			"futime seems to be a time of follow-up; whether site_of_relapse is recorded", "'Surv(futime, course)'",
 			"--outcome course --without futime,site_of_relapse\n",
 		},
-		sound:                          {"~ . - futime - site_of_relapse - X - admitted,", "--without names it"},
-		sound + "--without patient_id": {"The dot stands for Age, alk.phos and sex."},
-		sound + "--privacy 3":          {"nnet(course ~ . - futime - site_of_relapse - X - admitted, adaptive = TRUE, revision = 5)"},
+		sound:                          {"~ . - futime - site_of_relapse - x - admitted,", "--without names it"},
+		sound + "--without patient_id": {"The dot stands for age, alk_phos and sex."},
+		sound + "--privacy 3":          {"nnet(course ~ . - futime - site_of_relapse - x - admitted, adaptive = TRUE, revision = 5)"},
 		sound + `--levels 'course=["stable","relapse"]'`: {"The event is course = relapse"},
 		"--outcome 'Surv(futime, course)'":               {`--outcome 'Surv(futime, course == "relapse")' takes`, "--without site_of_relapse\n"},
-		"--outcome 'age > 60'":                           {"nnet(Age > 60 ~ .", "The dot stands for alk.phos,"},
-		"--inputs sex,age,admitted":                      {"The dot stands for Age, admitted and sex."},
-		"--inputs sex,age --without sex --privacy 3":     {"The dot stands for Age."},
+		"--outcome 'age > 60'":                           {"nnet(age > 60 ~ .", "The dot stands for alk_phos,"},
+		"--inputs sex,age,admitted":                      {"The dot stands for admitted, age and sex."},
+		"--inputs sex,age --without sex --privacy 3":     {"The dot stands for age."},
 		"--inputs age,futim":                             {`--inputs futim: there is no such column; did you mean "futime"?`},
 		"--inputs age,course":                            {"--inputs course: the outcome is never an input"},
-		"--inputs age,patient_id":                        {"--inputs patient_id: the column cannot be used as a variable: it identifies"},
+		"--inputs age,patient_id":                        {"cannot be used as a variable: it identifies"},
 		"--inputs age --without Age":                     {"--inputs leaves no input"},
 		"--without futim":                                {`no such column; did you mean "futime"?`},
 		"--without course":                               {"the outcome is never an input"},
@@ -110,43 +141,22 @@ func bySite(column string, cell func(site, row int) any) string {
 	return text
 }
 
-func TestARehearsalForetellsWhatTheFirstDraftDoes(t *testing.T) {
+func TestARehearsalSaysWhatItsDraftDoes(t *testing.T) {
 	const outcome = "--split site --outcome died"
-	wards := bySite("ward", func(site, row int) any { return fmt.Sprint("ward ", site, row%2) })
-	doses := bySite("dose", func(site, row int) any { return 10*site + row%7 })
 	for _, c := range []struct{ table, flags, want string }{
-		{wards, outcome, "If they are further levels, the dictionary has to list them"},
-		{doses, outcome, "dose: 120 of 120 values lie outside the range"},
-		{wards, outcome + " --complete", "They would accept it without ward:"},
-		{doses, outcome + " --complete", "2 other tables would be refused, too"},
-		{bySite("dose", func(site, row int) any { return (2 + min(site, 1)) * (row % 49) }), outcome + " --complete", "rows, which are outside its ranges"},
+		{bySite("dose", func(site, row int) any { return 10*site + row%7 }), outcome, `leaves out "site": it names the hospitals`},
 		{bySite("race", func(site, row int) any { return 1 + row%5 }), outcome, "race has few whole values"},
 		{bySite("stage", func(site, row int) any { return []string{"I", "II", "III", "IV"}[max(row%3, row/119*3)] }), outcome, "a further stage"},
 		{bySite("visits", func(site, row int) any { return fmt.Sprintf("%02d", row%4+row/119*15) }), outcome, "leading zeros, as in 00"},
 		{bySite("eGFR 1y", func(site, row int) any { return row % 50 }), "--outcome 'eGFR 1y < 30'", "needs backticks"},
 		{bySite("year", func(site, row int) any { return 2010 + row%5 }), outcome, "--without year leaves it out"},
 		{bySite("hospital", func(site, row int) any { return row % 3 }), "--outcome 'hospital > 0'", "nnet(v_hospital > 0 ~ ."},
-		{bySite("stay>7", func(site, row int) any { return row % 2 }), "--outcome 'stay>7'", "nnet(`stay>7` ~ ."},
-		{bySite("copd", func(site, row int) any { return min(site, row%2) }), outcome, `would do without copd (all rows have "0")`},
-		{bySite("y", func(site, row int) any { return min(site, row%2) }), "--split site --outcome y", "can be proposed from"},
-		{bySite("y", func(site, row int) any { return site % 2 }), "--split site --outcome y", `refuse this study: column "y" cannot`},
+		{bySite("stay>7", func(site, row int) any { return row % 2 }), "--outcome 'stay>7'", "nnet(stay_7 ~ ."},
 		{bySite("patient_id", func(site, row int) any { return 1000*site + row/12 }), outcome, "which row counts?"},
 	} {
 		if _, printed := prepareDemo(t, writeTables(t, c.table)+"--exact "+c.flags); !strings.Contains(printed, c.want) {
 			t.Errorf("want %q in:\n%s", c.want, printed)
 		}
-	}
-
-	// The demo's own draft has both flags. The first hospital's lacks one, so a call that subtracts it could not be proposed.
-	rare := func(site, row int) any { return fmt.Sprint(min(1, row/112)*(1-min(site, 1)), ",", min(1, row/118)) }
-	demo := writeTables(t, bySite("Rare.A,Rare.B", rare)) + "--split site "
-	_, printed := prepareDemo(t, demo+"--ask 'nnet(died ~ .)'")
-	advice := regexp.MustCompile(`--ask '.*'`).FindString(printed)
-	if want := "--ask 'nnet(died ~ . - rare_a)'"; advice != want {
-		t.Fatalf("want the advice %s in:\n%s", want, printed)
-	}
-	if _, printed = prepareDemo(t, demo+advice); printed != "" {
-		t.Errorf("the advice draws:\n%s", printed)
 	}
 }
 
@@ -167,9 +177,9 @@ func TestARehearsalStopsForTheDecisionsOfRealNodes(t *testing.T) {
 		export(3, 2.2, 0, "II"): `confirm.weight = ["unit"]`,
 	} {
 		for _, mode := range []string{"", " --exact"} {
-			d, printed := prepareDemo(t, writeTables(t, export(1, 1, 0, "II"), export(2, 1, 0, "II"), third)+"--outcome died"+mode)
-			if d.resolved != nil {
-				printed = fmt.Sprint(d.foretell(t.Context()).stop)
+			m, printed := prepareDemo(t, writeTables(t, export(1, 1, 0, "II"), export(2, 1, 0, "II"), third)+"--outcome died"+mode)
+			if m != nil {
+				printed = "<nil>"
 			}
 			want := want
 			if mode == "" && strings.Contains(third, "IV") { // the private model finds that level by itself
@@ -182,28 +192,20 @@ func TestARehearsalStopsForTheDecisionsOfRealNodes(t *testing.T) {
 	}
 }
 
-// The first of these hospitals happens to have 30 patients, and hardly an event.
-func TestNoRefusalIsForetoldWhileAMadeUpHospitalCouldPropose(t *testing.T) {
-	d, printed := prepareDemo(t, "../../examples/dropouts/patients.csv --outcome readmitted --exact --hospitals 8 --split readmitted:0.3")
-	if d.proposer == 0 || strings.Contains(printed, "eal nodes") {
-		t.Errorf("hospital %d proposes, want another than the first, and no word of real nodes in:\n%s", d.proposer+1, printed)
-	}
-}
-
 func TestAGeneratedNameFollowsTheTypedLine(t *testing.T) {
 	write := func(flags string, isGiven bool) (name, text string) {
-		folder, err := newStudyFolder([]byte("[variable]\na = {range = [0, 9]}\nb = {range = [0, 9]}\nc = {range = [0, 9]}\n" +
-			"day = {range = [2020-01-01, 2021-01-01]}\ny = {levels = ['no', 'yes']}\n"))
+		folder, err := draft.New(draft.Dictionary{IsGiven: isGiven, Text: []byte("[variable]\na = {range = [0, 9]}\nb = {range = [0, 9]}\nc = {range = [0, 9]}\n" +
+			"day = {range = [2020-01-01, 2021-01-01]}\ny = {levels = ['no', 'yes']}\n")})
 		require.NoError(t, err)
-		defer folder.remove()
+		defer folder.Remove()
 
 		d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate(flags))
 		require.NoError(t, err)
-		require.NoError(t, folder.writeStudy(d, outcome.Data{Dictionary: folder.dictionary, IsGiven: isGiven}))
+		require.NoError(t, folder.Write(d.request()))
 
-		written, err := os.ReadFile(folder.studyFile())
+		written, err := os.ReadFile(folder.File())
 		require.NoError(t, err)
-		return folder.generatedName, string(written)
+		return folder.GeneratedName, string(written)
 	}
 
 	for _, flags := range []string{"--outcome y --model mlp", "--outcome y --rate 0.5", "--outcome y --privacy 3"} {

@@ -30,7 +30,7 @@ func TestTooManyInputsGetTheAdviceWithout(t *testing.T) {
 	line := writeTables(t, text+"\n") + "--outcome y --exact"
 	_, printed := prepareDemo(t, line)
 	(&workspace{t: t}).expect(printed, "201 inputs", "--without A,B")
-	if d, printed := prepareDemo(t, line+" --without gene7"); d.resolved == nil {
+	if m, printed := prepareDemo(t, line+" --without gene7"); m == nil {
 		t.Error(printed)
 	}
 }

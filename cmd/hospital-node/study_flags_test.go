@@ -8,13 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/draft"
+
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/internal/test/require"
-	"consilium/model/outcome"
 )
 
 // parseDesign reads the arguments of one of the four commands.
@@ -40,10 +41,10 @@ func effectOf(t *testing.T, d *design) string {
 	case proposeCommand:
 		all = append(all, d.script())
 	case upCommand:
-		all = append(all, d.script(), d.hospitals, d.split, d.dropouts)
+		all = append(all, d.script(), d.hospitals, d.split, d.dropouts, d.liftsRules)
 	default:
-		m, _ := d.manifest() // a study's file may be missing
-		all = append(all, m, fmt.Sprint(d.demo), d.out, d.sweep.shard)
+		m, _ := d.manifest(d.tables) // a study's file may be missing
+		all = append(all, m, fmt.Sprint(d.demo), d.ordered, d.numeric, d.out, d.sweep.shard)
 	}
 
 	text, err := json.Marshal(all)
@@ -163,7 +164,7 @@ func TestFlagsReachANetwork(t *testing.T) {
 		"a.csv --model mlp":                                "--model mlp needs the column to predict: add --outcome COLUMN",
 	} {
 		d, warnings, err := parseDesign(t, demoCommand, line+" --exact")
-		got := strings.Join(append(d.calls(), warnings...), "; ")
+		got := strings.Join(append(d.request().Calls(), warnings...), "; ")
 		if err != nil {
 			got = err.Error()
 		}
@@ -183,25 +184,25 @@ func TestAProposalsSeedReachesItsNetwork(t *testing.T) {
 	} {
 		d, warnings, err := parseDesign(t, proposeCommand, line+" --seed 2")
 		require.NoError(t, err)
-		(&workspace{t: t}).expect(strings.Join(append(d.calls(), warnings...), "; "), want)
+		(&workspace{t: t}).expect(strings.Join(append(d.request().Calls(), warnings...), "; "), want)
 	}
 }
 
 func TestEachStudyGetsANameOfItsOwn(t *testing.T) {
-	folder, err := newStudyFolder([]byte("[variable]\nx = {range = [0, 9]}\ny = {levels = ['a', 'b']}\n"))
+	folder, err := draft.New(draft.Dictionary{Text: []byte("[variable]\nx = {range = [0, 9]}\ny = {levels = ['a', 'b']}\n")})
 	require.NoError(t, err)
-	defer folder.remove()
+	defer folder.Remove()
 
 	seen := map[string]string{}
 	for _, flags := range []string{"", "--privacy 1", "--privacy 2", "--scheme masked", "--rounds 3", "--purpose p", "--dictionary d.toml"} {
 		d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate("--ask 'nnet(y ~ x)' "+flags))
 		require.NoError(t, err)
-		require.NoError(t, folder.writeStudy(d, outcome.Data{}))
+		require.NoError(t, folder.Write(d.request()))
 
-		if other, taken := seen[folder.generatedName]; taken {
+		if other, taken := seen[folder.GeneratedName]; taken {
 			t.Errorf("%q and %q give the same name", flags, other)
 		}
-		seen[folder.generatedName] = flags
+		seen[folder.GeneratedName] = flags
 	}
 }
 

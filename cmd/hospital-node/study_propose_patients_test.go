@@ -9,9 +9,6 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/internal/test/require"
-	"consilium/model/analysis"
-	"consilium/model/table"
-	"consilium/testnet/cohort"
 )
 
 // proteins returns a table with so many numbers beside an outcome of so many classes.
@@ -42,31 +39,23 @@ func TestAProposerReadsWhatPatientsAStudyTakes(t *testing.T) {
 	} {
 		d, _, err := parseDesign(t, proposeCommand, exactUnlessPrivate("--outcome course "+c.flags))
 		require.NoError(t, err)
-		_, err = d.studyAt(t.Context(), &table.Mapping{File: words.SplitCommand(writeTables(t, c.table))[0]})
+		folder, _, err := proposalAt(t, d, words.SplitCommand(writeTables(t, c.table))[0])
 		require.NoError(t, err)
 
-		if got := strings.Join(d.describePatients(), "\n"); !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if got := strings.Join(d.describePatients(folder.Model), "\n"); !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("with %q: got %q, want %q", c.flags, got, c.want)
 		}
 	}
 }
 
 func TestTheCallThatARehearsalAdvisesWorks(t *testing.T) {
-	demo := writeTables(t, proteins(180, 50, "stable", "stable", "relapse", "relapse", "stable")) + "--hospitals 3 "
-	_, printed := prepareDemo(t, demo+"--outcome course --exact")
+	demo := words.SplitCommand("demo " + writeTables(t, proteins(180, 50, "stable", "stable", "relapse", "relapse", "stable")) + "--hospitals 3")
+	printed := typeCommand(t, exitFailed, append(demo, "--outcome", `course == "relapse"`, "--exact", "--rounds", "2")...)
 	advice := regexp.MustCompile(`(--ask '[^']*') passes`).FindStringSubmatch(printed)
 	if advice == nil {
 		t.Fatalf("no call is advised in:\n%s", printed)
 	}
-
-	d, printed := prepareDemo(t, demo+advice[1])
-	if printed != "" {
-		t.Errorf("the advice draws:\n%s", printed)
-	}
-	_, data, err := d.readTables(t.Context(), cohort.NamesIn(d.calls()))
-	require.NoError(t, err)
-	_, err = analysis.Ask(d.calls()[0], analysis.Context{Dictionary: data.Dictionary})
-	require.NoError(t, err)
+	typeCommand(t, exitOK, append(demo, words.SplitCommand(advice[1])...)...)
 }
 
 func TestTheWarningNamesALeakThatAnotherDetermines(t *testing.T) {

@@ -57,13 +57,14 @@ func newTestnetRun(a *cli.App) *cobra.Command {
 	flags := cmd.Flags()
 	flags.StringVar(&f.mode, "mode", testnet.Process, "process, virtual or sim; a manifest with a sweep runs in sim, unless virtual is given")
 	flags.StringVar(&f.shard, "shard", "", shardUsage)
-	flags.StringVar(&f.out, "out", "", "folder for report.html, report.json, timeline.json, and the hospitals' homes and logs")
+	flags.StringVar(&f.out, "out", "", "folder for report.html, report.json, timeline.json, and the hospitals' logs")
 	flags.DurationVar(&f.timeout, "timeout", testnetTimeout, "time limit for the whole run")
 	return cmd
 }
 
 func runTestnet(ctx context.Context, a *cli.App, f *testnetFlags, given func(flag string) bool) (any, error) {
-	printNoRulesNotice(a)
+	ctx, stop := untilHangUp(ctx)
+	defer stop()
 
 	// A manifest is of one of four kinds: a schedule that `explore` has saved, a series of [[studies]], a sweep, or a single study.
 	if schedule, err := testnet.ReadSchedule(f.manifest); err != nil {

@@ -1,0 +1,148 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/BurntSushi/toml"
+
+	"consilium/internal/test/long"
+	"consilium/internal/test/require"
+	"consilium/node/service"
+	"consilium/node/study"
+	"consilium/node/study/catalogue"
+)
+
+// outcomeOfLine is what a command line has led to, in a rehearsal or as a study.
+type outcomeOfLine struct {
+	Keys       study.Study
+	Dictionary string
+	Answers    []map[string]any
+}
+
+// withoutPermitted removes what a rehearsal may do otherwise than a study.
+func (o outcomeOfLine) withoutPermitted() outcomeOfLine {
+	o.Keys.Tick, o.Keys.Deadlines = "", study.Deadlines{}
+	o.Keys.Computation = 0 // by which members of different releases find that they would compute otherwise
+
+	for _, answer := range o.Answers {
+		if o.Keys.Privacy != nil { // each run has its own noise
+			maps.DeleteFunc(answer, func(field string, _ any) bool { return !slices.Contains([]string{"title", "question", "kind"}, field) })
+		}
+	}
+	return o
+}
+
+func (w *workspace) answersIn(folder string) []map[string]any {
+	var results struct{ Answers []map[string]any }
+	require.NoError(w.t, json.Unmarshal([]byte(w.read(filepath.Join(folder, "results.json"))), &results))
+	return results.Answers
+}
+
+func (w *workspace) rehearseLine(tables, flags string, code int) (o outcomeOfLine) {
+	w.run(code, "demo "+tables+" --out out "+flags)
+	_, err := toml.Decode(w.read("out/homes/study.toml"), &o.Keys)
+	require.NoError(w.t, err)
+	o.Dictionary = w.read("out/homes/dictionary.toml")
+	o.Answers = w.answersIn("out")
+	return o
+}
+
+// conductLine proposes the study to nodes that keep running. Everybody follows the advice that is printed, and consents to all.
+func (w *workspace) conductLine(members []string, flags string) (o outcomeOfLine) {
+	home := "testnet/" + members[0]
+	proposal := w.start("study propose --home " + home + " " + flags)
+	if proposal.wait() != exitOK {
+		w.run(exitOK, regexp.MustCompile(`study propose ask-.*|$`).FindString(proposal.output()))
+	}
+
+	for _, member := range members {
+		name := w.latestStudy("testnet/"+member, 1)
+		shown, err := service.NewClient(filepath.Join(w.dir, "testnet", member)).Show(w.t.Context(), name, "")
+		require.NoError(w.t, err)
+		if shown.Mine == "" {
+			w.run(exitOK, "study approve "+name+" --home testnet/"+member+service.Flags(shown.Consents))
+		}
+	}
+	w.finishAt(members[0], "parity")
+
+	studies, err := catalogue.Read(filepath.Join(w.dir, home))
+	require.NoError(w.t, err)
+	_, err = toml.Decode(string(studies.Entries[0].Study.Spec.Text()), &o.Keys)
+	require.NoError(w.t, err)
+	o.Dictionary = string(studies.Entries[0].Dictionary())
+	o.Answers = w.answersIn(filepath.Join(home, "results", "parity*"))
+	return o
+}
+
+// A rehearsal differs from a study only in where its nodes run, its faults, its deadlines and its Paillier key.
+func TestARehearsalEndsAsItsStudy(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	const (
+		asked = "--dictionary dictionary.toml --ask "
+		crude = asked + "'glm(readmitted ~ age, binomial)'"
+		four  = "aachen bern chur dresden"
+	)
+	for name, c := range map[string]struct {
+		example, members, flags string
+		refused                 int // answers
+	}{
+		"a crude beside an adjusted glm": {"ward", four, crude + " --ask 'glm(readmitted ~ age + smoker, binomial)'", 2},
+		"both on the same patients":      {"ward", four, crude + " --ask 'glm(readmitted ~ age + smoker, binomial)' --complete", 0},
+		"a rare level":                   {"ward", four, asked + "'glm(died ~ I(age > 93), binomial)'", 1},
+		"curves, quartiles and ranks":    {"ward", four, asked + "'survfit(Surv(days, died) ~ arm)' --ask 'table1(age ~ arm)' --ask 'wilcox.test(age ~ arm)'", 0},
+		"two hospitals":                  {"guide", "aachen bern", asked + "'lm(age ~ sex)'", 0},
+		"secret shares":                  {"guide", "aachen bern chur", asked + "'lm(age ~ sex)' --reveal coefficients", 0},
+		"a helper":                       {"guide", four, crude + " --helper dresden", 0},
+		"a table with noise":             {"guide", four, asked + "'table(sex, readmitted)' --privacy 1", 0},
+		"an exact model":                 {"ward", four, "--outcome died --without days,months --exact --test-fraction 0", 0},
+		"a private model":                {"guide", four, "--outcome readmitted", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorkspace(t, c.example)
+			members := strings.Fields(c.members)
+			tables := strings.Join(members, ".csv ") + ".csv"
+			flags := "--name parity " + c.flags
+
+			code := exitOK
+			if c.refused > 0 {
+				code = exitFailed
+			}
+			rehearsed := w.rehearseLine(tables, flags, code).withoutPermitted()
+			w.startTestnet(tables)
+			real := w.conductLine(members, flags).withoutPermitted()
+
+			got, _ := json.Marshal(rehearsed)
+			want, _ := json.Marshal(real)
+			if !bytes.Equal(got, want) {
+				t.Errorf("the rehearsal gives\n%s\nand the study\n%s", got, want)
+			}
+			isAnswered := func(answer map[string]any) bool { return answer["refused"] == nil }
+			if refused := slices.DeleteFunc(real.Answers, isAnswered); len(refused) != c.refused {
+				t.Errorf("the refused answers are %v, want %d", refused, c.refused)
+			}
+		})
+	}
+}
+
+func TestARefusalByARuleNamesTheFlagThatLiftsIt(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "ward")
+	const line = "demo aachen.csv bern.csv chur.csv dresden.csv --ask 'glm(readmitted ~ age, binomial)' "
+	const adjusted = line + "--ask 'glm(readmitted ~ age + smoker, binomial)'"
+	w.expect(w.run(exitFailed, adjusted), "--lift-rules")
+	w.expect(w.run(exitOK, adjusted+" --lift-rules"), "smokernever")
+
+	w.expect(w.run(exitInput, line+"--privacy 50"), "privacy budget", "--lift-rules")
+	w.run(exitOK, "demo aachen.csv bern.csv chur.csv --ask 'table(sex, arm)' --privacy 50 --lift-rules")
+}
