@@ -15,6 +15,7 @@
 //   - modelcmd: `predict` and `model`.
 //   - programcmd: `program`.
 //   - studycmd: `study`, `record` and `evidence`.
+//   - draft: the files of a study that flags describe.
 //
 // They have the flags, the prompts and the printing. The node itself is assembled in internal/daemon, and whatever locks a home,
 // changes its members or erases its data is in internal/home.

@@ -226,7 +226,7 @@ func (d *design) checkFile() error {
 
 // firstKeyFlag returns a given flag that only describes a study, or "". A testnet's scheme also decides on its Paillier key.
 func (d *design) firstKeyFlag() string {
-	others := []string{"study", "exact", cli.AnswerFlag}
+	others := []string{"study", "exact", "lift-rules", cli.AnswerFlag}
 	if d.command == upCommand {
 		others = append(others, "hospitals", "split", "seed", "tolerate-dropouts", "scheme", "hybrid", "model")
 	}
@@ -320,6 +320,10 @@ func (d *design) withoutDraws() string {
 
 func (d *design) withoutHelpers() string {
 	return reasonIf(d.kind == programKind && !d.proposes(), "only `hospital-node testnet up` rehearses a program with helpers")
+}
+
+func (d *design) withoutRules() string {
+	return reasonIf(d.kind&(taskKind|programKind) != 0 && !d.proposes(), "this rehearsal applies no disclosure rules")
 }
 
 func (d *design) withoutPack() string {

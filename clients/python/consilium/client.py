@@ -334,7 +334,7 @@ def _warn_of_underserved(trainings: Iterable[dict[str, Any]]) -> None:
 def rehearse(tables: Mapping[str, Any], questions: Questions, *, dictionary: Optional[str] = None, population: Optional[str] = None,
              program: str = "hospital-node") -> Study:
     """Asks tables of one's own, a DataFrame or a file for each hospital. With a dictionary the limits are those of hospitals; without
-    one it is guessed, and there are none."""
+    one it is guessed, and they are lifted."""
     asked, run = _with_titles(questions), _Program(program)
     with tempfile.TemporaryDirectory() as folder:
         files = []
@@ -346,7 +346,7 @@ def rehearse(tables: Mapping[str, Any], questions: Questions, *, dictionary: Opt
             sent = {"study.toml": _study_file(asked, "rehearsal", "", population, None), "dictionary.toml": _read(dictionary)}
             found = run("demo", *files, "--study", "-", text=json.dumps(sent))
         else:
-            found = run("demo", *files, *(word for q in asked.values() for word in ("--ask", q)), *_level_flags(tables))
+            found = run("demo", *files, "--lift-rules", *(word for q in asked.values() for word in ("--ask", q)), *_level_flags(tables))
     answers = {title: Answer(raw, run, []) for title, raw in zip(asked, found["answers"])}
     return Study(run, {"name": "rehearsal", "state": "finished", "training": found.get("training")}, answers)
 

@@ -76,7 +76,8 @@ rehearse <- function(tables, ..., program = "hospital-node", dictionary = NULL, 
     file
   }, "")
   if (is.null(dictionary)) {
-    found <- run(program, c("demo", files, "--out", out, rbind("--ask", unname(asked)), level_flags(tables), coding_flags(tables)))
+    flags <- c("--lift-rules", rbind("--ask", unname(asked)), level_flags(tables), coding_flags(tables))
+    found <- run(program, c("demo", files, "--out", out, flags))
   } else {
     sent <- list(study.toml = study_file(asked, "rehearsal", "", population, NULL), dictionary.toml = file_text(dictionary))
     found <- run(program, c("demo", files, "--out", out, "--study", "-"), jsonlite::toJSON(sent, auto_unbox = TRUE))
