@@ -1,6 +1,8 @@
 package live
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"math"
 	"os"
 	"path/filepath"
@@ -12,6 +14,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/curve"
 	"consilium/model/optimiser"
+	"consilium/node/policy"
 	"consilium/node/study"
 	"consilium/testnet/reference"
 	"consilium/testnet/standing"
@@ -43,6 +46,8 @@ func compareStudy(t *testing.T, hospitals int, seed uint64, keys, network string
 	var homes []string
 	for _, m := range f.Members() {
 		homes = append(homes, m.Home)
+		key := sha256.Sum256(fmt.Append(nil, seed, m.Name)) // so that the seed repeats the test patients
+		require.NoError(t, os.WriteFile(filepath.Join(m.Home, policy.SecretsFile), key[:], 0o600))
 	}
 	c, err := readHomes(t.Context(), members, homes, s, 1)
 	require.NoError(t, err)
@@ -108,6 +113,20 @@ func TestJointModelOvertakesEachHospitalsOwn(t *testing.T) {
 	}
 }
 
+func TestTheRulesLetTheWatchedNetworkLoseHospitals(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for _, hospitals := range []int{3, 4, 7} {
+		for seed := uint64(1); seed <= 4; seed++ {
+			c := watchedStudy(t, hospitals, seed)
+			known := reference.Standardise(c.question, c.tables...)
+			if models, spare := c.question.Networks(reference.TakeSum(c.question, known, c.tables...)); models == nil || spare != hospitals-3 {
+				t.Errorf("%d hospitals of seed %d train %d networks and can lose %d, want 1 and %d", hospitals, seed, len(models), spare, hospitals-3)
+			}
+		}
+	}
+}
+
 func TestAllCurvesKeepTheTestPatientsOfAnAbsentHospital(t *testing.T) {
 	c := watchedStudy(t, 4, 1)
 	joint := trainTogether(t, c, 8, func(hospital, round int) bool { return hospital == 3 && round >= 4 && round <= 5 })
@@ -137,7 +156,7 @@ func TestAllCurvesKeepTheTestPatientsOfAnAbsentHospital(t *testing.T) {
 
 func TestTheJointCurveOfACarryingNetworkHasNoGap(t *testing.T) {
 	const rounds = 30
-	c := compareStudy(t, 4, 1, "carry = true\n", "nnet(disease ~ ., hidden = 2)")
+	c := compareStudy(t, 4, 1, "carry = true\n", "nnet(disease ~ . - cp, hidden = 2)") // a level of cp is too rare
 	joint := trainTogether(t, c, rounds, func(hospital, round int) bool { return hospital == 3 && round >= 5 })
 	for c.rounds() <= joint.Round() {
 		c.advance()

@@ -20,9 +20,14 @@ const pilotQuestions = `"Patients"   = "table1(age + sex + chol ~ disease)"
 "Odds ratios" = "glm(disease ~ age + sex + cp, binomial)"`
 
 // WatchedNetwork returns what --model mlp trains, with some options overridden. Its weight decay keeps it from overfitting, so its last
-// model is kept and every sum is a round of training.
+// model is kept and every sum is a round of training. It has no input with a rare level, for which the disclosure rules would refuse
+// the small tables, or tolerate no dropout.
 func WatchedNetwork(overrides ...nnetcall.Option) string {
-	return nnetcall.Write("disease ~ .", []nnetcall.Option{
+	return writeNetwork("disease ~ age + trestbps + chol + thalach + exang + oldpeak", overrides)
+}
+
+func writeNetwork(formula string, overrides []nnetcall.Option) string {
+	return nnetcall.Write(formula, []nnetcall.Option{
 		{Name: "hidden", Value: "c(3)"},
 		{Name: "optimizer", Value: "'adam'"},
 		{Name: "rate", Value: "0.03"},
@@ -43,11 +48,11 @@ func (f Playground) writeExample(hospitals int) (file string, err error) {
 	if f.Model != "" {
 		name = slowMotion
 		purpose = "Watch a neural network learn while hospitals come and go."
-		overrides := f.Settings.Network
+		network := WatchedNetwork(f.Settings.Network...)
 		if f.Hybrid {
-			overrides = slices.Concat(wideNetwork, overrides)
+			network = writeNetwork("disease ~ .", slices.Concat(wideNetwork, f.Settings.Network))
 		}
-		questions = `"Heart disease" = "` + WatchedNetwork(overrides...) + `"`
+		questions = `"Heart disease" = "` + network + `"`
 	}
 
 	s := f.Settings.Keys

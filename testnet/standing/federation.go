@@ -66,7 +66,7 @@ func InventSmallTables(dir string, hospitals int, seed uint64) (tables []Table, 
 	if hospitals == 3 {
 		return inventWithin(1, 100, dir, hospitals, seed)
 	}
-	return inventWithin(1, 80, dir, hospitals, seed)
+	return inventWithin(80, 80, dir, hospitals, seed)
 }
 
 // inventLargeTables is InventTables for wideNetwork. Without their test patients, all hospitals together still have the three patients
