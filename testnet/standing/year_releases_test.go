@@ -30,6 +30,9 @@ func (y *year) old() *Resident {
 // draft writes the study of a month.
 func (y *year) draft(name string, number int) (map[string][]byte, error) {
 	head := fmt.Sprintf("name = %q\ntick = \"20ms\"\n", name)
+	if y.changed != nil {
+		head += fmt.Sprintf("reveals = ['%s']\n", strings.Join(y.changed, "', '"))
+	}
 	dictionary, err := os.ReadFile(filepath.Join(y.dir, "dictionary.toml"))
 	text := fmt.Sprintf("%sdictionary = \"dictionary.toml\"\n[analysis]\n%s\n", head, yearStudies[number%len(yearStudies)])
 	return map[string][]byte{"study.toml": []byte(text), "dictionary.toml": dictionary}, err

@@ -19,6 +19,7 @@ import (
 	"testing"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/words"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/roster"
@@ -80,6 +81,7 @@ type year struct {
 	tables     []Table             // of hospitals that have still to join
 	homes      map[string]string   // of all hospitals that there ever were
 	taken      map[string][]string // hospitals of a finished study
+	changed    []string            // have joined or left, so that later studies reveal their totals
 	report     *yearReport
 }
 
@@ -167,13 +169,24 @@ func (y *year) study(ctx context.Context, number, kills int) error {
 		})
 	}
 	by := members[y.random.IntN(len(members))].Name
-	r, err := y.federation.Live(ctx, files, by, faults, y.Tell)
+	r, err := y.federation.Live(ctx, files, by, faults, func(text string) { y.consent(ctx, text) })
 	if err := y.note(r, err); err != nil {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	load, err := y.measure()
 	y.report.Load = append(y.report.Load, load)
 	return err
+}
+
+// consent tells a line of progress, and runs the command with which it asks for a person's consent, if it does.
+func (y *year) consent(ctx context.Context, text string) {
+	y.Tell(text)
+	if _, command, asks := strings.Cut(text, "`hospital-node "); asks {
+		arguments := words.SplitCommand(strings.TrimSuffix(command, "`"))
+		if out, err := exec.CommandContext(ctx, y.federation.program, arguments...).CombinedOutput(); err != nil {
+			y.log("the consent has failed: %v: %s", err, out)
+		}
+	}
 }
 
 // note stores the outcome of a study, and which hospitals should have its result.
@@ -249,6 +262,7 @@ func (y *year) joins(ctx context.Context) error {
 	t := y.tables[0]
 	y.tables = y.tables[1:]
 	y.log("%s joins", t.Name)
+	y.changed = words.Add(y.changed, t.Name)
 	host := f.members[0]
 	var invited struct{ Invitations []struct{ Invitation string } }
 	if err := host.ask(ctx, &invited, "invite", t.Name); err != nil {
@@ -279,6 +293,7 @@ func (y *year) joins(ctx context.Context) error {
 func (y *year) leaves(ctx context.Context, who *Resident) error {
 	f := y.federation
 	y.log("%s leaves", who.Name)
+	y.changed = words.Add(y.changed, who.Name)
 	f.members = slices.DeleteFunc(f.members, func(r *Resident) bool { return r == who })
 	defer who.Stop()
 	if _, err := f.members[0].command(ctx, "", "remove", who.Name); err != nil {

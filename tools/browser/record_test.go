@@ -67,12 +67,6 @@ func TestTheBudgetBeforeAndAfterAStudy(t *testing.T) {
 	f := start(t, tables...)
 	f.printed("No study is proposed yet")
 
-	// A testnet charges no budget, so its homes get ordinary nodes.
-	f.stop()
-	for _, name := range names {
-		f.spawn("run", "--home", f.home(name))
-		f.until("/enter/", "page", "--for", "IT", "--home", f.home(name))
-	}
 	f.must("study", "propose", "--outcome", "readmitted", "--name", "risk", "--dictionary", filepath.Join(folder, "dictionary.toml"),
 		"--scheme", "shamir", "--home", f.home("aachen"))
 
