@@ -415,10 +415,8 @@ func TestARehearsedNetworkWaitsForAll(t *testing.T) {
 
 	text := "name = 'pilot'\ndictionary = 'dictionary.toml'\n" + waitsForAll + absenteeNetwork.keys
 	file := write(t, text, map[string]string{"dictionary.toml": string(dictionary)})
-	options, _, err := Asking{Tables: tables, Study: file}.Read(t.Context(), DemoOptions{}, t.Logf)
-	require.NoError(t, err)
-	q, err := options.prepare(t.Context())
-	require.NoError(t, err)
+	m, settings := askingFile(t, file, tables...)
+	q := prepared(t, m, settings)
 	if q.study.SmallestSet != 4 {
 		t.Errorf("the rehearsal has the smallest set %d, want the study's 4", q.study.SmallestSet)
 	}

@@ -14,11 +14,11 @@ func TestImputationWaitsForWhoIsAway(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	c := cohortOf(t, "ward")
-	const question = "pool(with(mice(m = 2, seed = 1), lm(age ~ hba1c)))"
-	plain, err := askAll(t, c, "", nil, question)
+	m := asking(t, "ward", "pool(with(mice(m = 2, seed = 1), lm(age ~ hba1c)))")
+	plain, err := askNodes(t, m, Options{})
 	require.NoError(t, err)
-	faulted, err := askAll(t, c, "", []string{"kill:bern@3:commit+1", "kill:chur@6:open+1", "disconnect:dresden@8:deal+1"}, question)
+	m.Faults = []string{"kill:bern@3:commit+1", "kill:chur@6:open+1", "disconnect:dresden@8:deal+1"}
+	faulted, err := askNodes(t, m, Options{})
 	require.NoError(t, err)
 	if a := plain.Answers[0]; a.Refused != "" || a.Filled["hba1c"] != 19 || !reflect.DeepEqual(faulted.Answers, plain.Answers) {
 		t.Errorf("%+v\nwithout faults %+v", faulted.Answers, plain.Answers)

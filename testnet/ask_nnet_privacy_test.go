@@ -1,16 +1,12 @@
 package testnet
 
 import (
-	"log/slog"
 	"strings"
 	"testing"
 
-	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/model/analysis"
 	"consilium/protocol"
-	"consilium/testnet/cohort"
 )
 
 // TestAPrivateNetworkTrainsUnderEveryScheme: each revealed sum is that of the hospitals' samples and noise, which follow from their keys,
@@ -24,16 +20,11 @@ func TestAPrivateNetworkTrainsUnderEveryScheme(t *testing.T) {
 		if !takes() {
 			continue
 		}
-		c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
-		require.NoError(t, err)
-		q, err := analysis.Ask("nnet(sex ~ age, rounds = 4)", analysis.Context{Dictionary: c.Dictionary, Private: true})
-		require.NoError(t, err)
-
-		ctx, cancel := await.Context(t)
-		defer cancel()
-		faults := []string{"kill:south@1:attest+1", "kill:north@3:commit"}
-		ask := AskOptions{Cohort: c, Questions: analysis.Together{q}, Scheme: scheme, Epsilon: 8, Faults: faults}
-		r, err := Ask(ctx, ask, Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
+		m := asking(t, "synthetic", "nnet(sex ~ age, rounds = 4)")
+		m.Study.Scheme = scheme
+		m.Study.Privacy = privacyOf(8)
+		m.Faults = []string{"kill:south@1:attest+1", "kill:north@3:commit"}
+		r, err := askNodes(t, m, Options{})
 		require.NoError(t, err)
 
 		a := r.Answers[0]

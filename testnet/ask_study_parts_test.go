@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/node/study"
-	"consilium/testnet/rehearsal"
 )
 
 func TestADemoFitsTheStudyOfARealFederationToOneMachine(t *testing.T) {
@@ -24,18 +22,12 @@ func TestADemoFitsTheStudyOfARealFederationToOneMachine(t *testing.T) {
 	} {
 		text := "name = 'pilot'\ndictionary = 'dictionary.toml'\n" + keys + "\n[analysis]\nRisk = 'nnet(readmitted ~ age, rounds = 2)'\n"
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-		s, err := study.ReadKeys(file)
-		require.NoError(t, err)
+		m, settings := askingFile(t, file, filepath.Join(dir, "bern.csv"))
+		m.Faults = []string{"pause:2@1+1"}
 
-		m := Manifest{Data: filepath.Join(dir, "bern.csv"), Study: s, Faults: []string{"pause:2@1+1"}}
-		r := newDemoReader(m, rehearsal.Demo{StudyFile: file})
-		ask, err := r.readQuestions(t.Context())
-		require.NoError(t, err)
-		_, err = ask.prepare(t.Context())
-		require.NoError(t, err)
-
-		if got := r.settings(InProcess); len(ask.Names) != want || got.Tick != "" || got.Deadlines.Deal != demoDeadlines.Deal {
-			t.Errorf("%q: %d hospitals with the deadlines %+v, want %d and those of a demo", keys, len(ask.Names), got.Deadlines, want)
+		s := prepared(t, m, settings)
+		if got := s.study; len(s.hospitals) != want || got.Tick != tickFor(want).String() || got.Deadlines.Deal != demoDeadlines.Deal {
+			t.Errorf("%q: %d hospitals with the deadlines %+v, want %d and those of a demo", keys, len(s.hospitals), got.Deadlines, want)
 		}
 	}
 }
@@ -54,9 +46,9 @@ func TestADemoReadsEachPartOfATableAsItsNodeWould(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 
-	ask, _, err := Asking{Tables: []string{"all.csv"}, Study: "study.toml"}.Read(t.Context(), DemoOptions{Split: "site"}, nil)
-	require.NoError(t, err)
-	if notes := strings.Join(ask.Notes, "\n"); !strings.Contains(notes, "would refuse this study: s3.csv") {
-		t.Errorf("all doses of one site are out of range, but the notes are:\n%s", notes)
+	m, settings := askingFile(t, "study.toml", "all.csv")
+	m.Split = "site"
+	if err := m.Check(t.Context(), settings); !strings.Contains(fmt.Sprint(err), "s3.csv") {
+		t.Errorf("all doses of one site are out of range, but got %v", err)
 	}
 }

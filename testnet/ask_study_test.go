@@ -13,6 +13,7 @@ import (
 
 	"consilium/internal/test/require"
 	"consilium/node/study"
+	"consilium/testnet/rehearsal"
 )
 
 // Each key of a study's file reaches the nodes of its rehearsal, or is refused.
@@ -45,10 +46,12 @@ func TestARehearsalHonoursEveryKey(t *testing.T) {
 			text += key.Name + " = " + cmp.Or(values[key.Name], "3") + "\n"
 		}
 
-		var q *questions
-		ask, _, err := Asking{Tables: []string{guideTable(t)}, Study: write(t, text, files)}.Read(t.Context(), DemoOptions{Hospitals: 7}, nil)
+		file := write(t, text, files)
+		keys, err := study.ReadKeys(file)
+		var q *scenario
 		if err == nil {
-			q, err = ask.prepare(t.Context())
+			m := Manifest{Data: guideTable(t), Hospitals: 7, Study: keys}
+			q, err = newDemoReader(m, rehearsal.Demo{StudyFile: file}).demoScenario(t.Context())
 		}
 
 		isForOthers := slices.Contains([]string{"a task", "shares"}, key.For) || strings.HasPrefix(key.Name, "program.") || key.Name == "start"
@@ -58,6 +61,7 @@ func TestARehearsalHonoursEveryKey(t *testing.T) {
 		if err != nil {
 			continue
 		}
+		q.close()
 		if got, want := valueOfKey(t, string(q.studyText), key.Name), valueOfKey(t, text, key.Name); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s: the nodes get %v, want %v", key.Name, got, want)
 		}

@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"errors"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -16,45 +15,31 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/table"
 	"consilium/node/rounds"
+	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/testnet/cohort"
 	"consilium/testnet/input"
+	"consilium/testnet/rehearsal"
 )
 
-func askAll(t *testing.T, c *cohort.Cohort, scheme string, faults []string, texts ...string) (*AskReport, error) {
+// askInTheClear returns the answers to a manifest's questions without nodes, and how many sums they take.
+func askInTheClear(t *testing.T, m Manifest) (answers []analysis.Answer, sums int) {
 	t.Helper()
-	ctx, cancel := await.Context(t)
-	defer cancel()
-	o := AskOptions{Cohort: c, Scheme: scheme, Faults: faults}
-	for _, text := range texts {
-		q, err := analysis.Ask(text, analysis.Context{Dictionary: c.Dictionary, Exact: true})
-		if err != nil {
-			t.Fatal(err)
-		}
-		o.Questions = append(o.Questions, q)
-	}
-	return Ask(ctx, o, Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
-}
-
-// askInTheClear returns the answers to a question without nodes, and how many sums they take.
-func askInTheClear(t *testing.T, c *cohort.Cohort, text string) (answers []analysis.Answer, sums int) {
-	t.Helper()
-	q, err := analysis.Ask(text, analysis.Context{Dictionary: c.Dictionary, Exact: true})
-	require.NoError(t, err)
-	work := rounds.Questions{Ask: analysis.Together{q}, Hospitals: len(c.Tables)}
+	s := prepared(t, m, rehearsal.Demo{})
+	work := s.workload.work(1, nil)
 	state, err := work.Start()
 	require.NoError(t, err)
 
 	for ; ; sums++ {
 		var known analysis.Known
 		require.NoError(t, known.UnmarshalBinary(state))
-		if work.Ask.Next(known) == 0 {
-			return work.Ask.Answer(known), sums
+		if ask := s.study.Questions(); ask.Next(known) == 0 {
+			return ask.Answer(known), sums
 		}
 
 		var sum protocol.Vector
-		for _, work.Rows = range c.Tables {
-			update, err := work.Update(state)
+		for _, p := range protocol.AllOf(s.t.Parties).Parties() {
+			update, err := s.workload.work(p, nil).Update(state)
 			require.NoError(t, err)
 			if sum == nil {
 				sum = make(protocol.Vector, len(update))
@@ -72,13 +57,12 @@ func askInTheClear(t *testing.T, c *cohort.Cohort, text string) (answers []analy
 func TestAsk(t *testing.T) {
 	long.SkipIfShort(t)
 
-	c, err := cohort.FromTask(t.Context(), "synthetic", "", 3, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
+	m := asking(t, "synthetic", "table(sex, disease)", "glm(disease ~ age + sex, binomial)")
+	m.Hospitals = 3
 	var first *AskReport
 	for _, scheme := range []string{protocol.SchemeShamir, protocol.SchemeMasked, protocol.SchemePaillier} {
-		r, err := askAll(t, c, scheme, nil, "table(sex, disease)", "glm(disease ~ age + sex, binomial)")
+		m.Study.Scheme = scheme
+		r, err := askNodes(t, m, Options{})
 		if err != nil {
 			t.Fatalf("%s: %v", scheme, err)
 		}
@@ -98,7 +82,8 @@ func TestAsk(t *testing.T) {
 		}
 	}
 	var wrong *input.Error
-	if _, err := askAll(t, c, "spdz", nil, "table(sex, disease)"); !errors.As(err, &wrong) {
+	m.Study.Scheme = study.SchemeShares
+	if _, err := askNodes(t, m, Options{}); !errors.As(err, &wrong) {
 		t.Errorf("scheme spdz: %v", err)
 	}
 }
@@ -108,21 +93,18 @@ func TestAsk(t *testing.T) {
 func TestEachSumIsComputedOnce(t *testing.T) {
 	long.SkipIfShort(t)
 
-	c, err := cohort.FromTask(t.Context(), "synthetic", "", 3, 1)
-	require.NoError(t, err)
-	q, err := analysis.Ask("lm(age ~ sex)", analysis.Context{Dictionary: c.Dictionary, Exact: true})
-	require.NoError(t, err)
-	s, err := AskOptions{Cohort: c, Questions: analysis.Together{q}}.prepare(t.Context())
-	require.NoError(t, err)
+	m := asking(t, "synthetic", "lm(age ~ sex)")
+	m.Hospitals = 3
+	s := prepared(t, m, rehearsal.Demo{}).workload.(*questions)
 	if computed := len(s.updates); computed > 0 {
 		t.Errorf("%d updates are computed before the hospitals begin", computed)
 	}
 	ctx, cancel := await.Context(t)
 	defer cancel()
-	n, err := s.run(ctx, Options{Logger: slog.New(slog.DiscardHandler), Tell: quiet})
+	n, err := s.run(ctx, Options{})
 	require.NoError(t, err)
-	for i := range c.Tables {
-		c.Tables[i] = &table.Table{Dictionary: c.Dictionary}
+	for _, j := range s.jobs {
+		*j.Work.(rounds.Questions).Rows = table.Table{Dictionary: s.cohort.Dictionary}
 	}
 	v, err := s.verify(n)
 	require.NoError(t, err)
@@ -136,14 +118,10 @@ func TestAskWithFaults(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	const question = "table1(age ~ sex)"
-	plain, sums := askInTheClear(t, c, question)
-	faulted, err := askAll(t, c, "",
-		[]string{"kill:south@1:commit+1", "kill:east@2:open+1", "disconnect:west@3:deal+1", "duplicate:north@0:commit"}, question)
+	m := asking(t, "synthetic", "table1(age ~ sex)")
+	plain, sums := askInTheClear(t, m)
+	m.Faults = []string{"kill:south@1:commit+1", "kill:east@2:open+1", "disconnect:west@3:deal+1", "duplicate:north@0:commit"}
+	faulted, err := askNodes(t, m, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +144,8 @@ func TestAskWithFaults(t *testing.T) {
 		"kill:south@99:open+1":        "rounds 0 to ", "kill:nobody@1:open+1": "nobody",
 	} {
 		var wrong *input.Error
-		if _, err := askAll(t, c, "", []string{fault}, question); !errors.As(err, &wrong) || !strings.Contains(err.Error(), want) {
+		m.Faults = []string{fault}
+		if _, err := askNodes(t, m, Options{}); !errors.As(err, &wrong) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", fault, err, want)
 		}
 	}

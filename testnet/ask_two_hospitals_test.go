@@ -1,34 +1,14 @@
 package testnet
 
 import (
-	"log/slog"
 	"math"
-	"slices"
 	"testing"
 
 	"consilium/internal/test/cases"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/model/analysis"
-	"consilium/model/table"
-	"consilium/testnet/cohort"
+	"consilium/node/study"
 )
-
-// merged returns fewer hospitals, to which the tables of a cohort are dealt in turn.
-func merged(c *cohort.Cohort, names ...string) *cohort.Cohort {
-	fewer := &cohort.Cohort{Dictionary: c.Dictionary, Names: names}
-	for range names {
-		fewer.Tables = append(fewer.Tables, &table.Table{Dictionary: c.Dictionary, Columns: map[string][]float64{}})
-	}
-	for i, rows := range c.Tables {
-		joint := fewer.Tables[i%len(names)]
-		joint.Rows += rows.Rows
-		for name, values := range rows.Columns {
-			joint.Columns[name] = slices.Concat(joint.Columns[name], values)
-		}
-	}
-	return fewer
-}
 
 // TestTwoNodesAnswerAsR runs two real nodes, each with the patients of two of heart's hospitals. They arrive at R's figures on
 // oblivious transfer. With the help of a third one without patients they do so for a hundredth of the bytes.
@@ -37,14 +17,10 @@ func TestTwoNodesAnswerAsR(t *testing.T) {
 	t.Parallel()
 
 	c := cases.Read(t, "heart-odds-ratios")
-	four := cohortOf(t, c.Data)
-	two := merged(four, "alps", "plains")
-	q, err := analysis.Ask(c.Ask[0], analysis.Context{Dictionary: two.Dictionary, Exact: true, Coefficients: true})
-	require.NoError(t, err)
-	sums, err := analysis.Ask(c.Ask[0], analysis.Context{Dictionary: four.Dictionary, Exact: true})
-	require.NoError(t, err)
-	exact, err := Ask(t.Context(), AskOptions{Cohort: four, Questions: analysis.Together{sums}},
-		Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}})
+	four := asking(t, c.Data, c.Ask...)
+	two := merged(t, four, "alps", "plains")
+	two.Study.Reveal = study.RevealCoefficients
+	exact, err := askNodes(t, four, Options{})
 	require.NoError(t, err)
 	c.Check(t, exact.Answers, false)
 
@@ -54,12 +30,8 @@ func TestTwoNodesAnswerAsR(t *testing.T) {
 	}
 	var alone *AskReport
 	for _, helpers := range ways {
-		r, err := Ask(t.Context(), AskOptions{
-			Cohort:       two,
-			Questions:    analysis.Together{q},
-			Coefficients: true,
-			Helpers:      helpers,
-		}, Options{Logger: slog.New(slog.DiscardHandler), Tell: func(Event) {}})
+		two.Study.Helpers = helpers
+		r, err := askNodes(t, two, Options{})
 		require.NoError(t, err)
 		for i, w := range exact.Answers[0].Terms { // at most five steps open, so errors are those of the fourth
 			g := r.Answers[0].Terms[i]

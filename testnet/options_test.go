@@ -1,19 +1,16 @@
 package testnet
 
 import (
-	"cmp"
 	"context"
 	"time"
 
-	"consilium/model/report"
 	"consilium/node/study"
 	"consilium/node/trainer"
 	"consilium/testnet/cohort"
-	"consilium/testnet/input"
 	"consilium/testnet/rehearsal"
 )
 
-// This file describes the three kinds of demo by flat options, for the tests of this package.
+// This file describes the demos of tasks and programs by flat options, for the tests of this package.
 
 // DemoOptions say what a demonstration shows. With the zero value four hospitals train the model of the synthetic task, without
 // faults; the command adds [DefaultFaults].
@@ -145,61 +142,4 @@ func (o TrainOptions) reader() *manifestReader {
 		r.demo.Trained = func(result rehearsal.Result, err error) { o.Trained(result.Report.(*TrainReport), err) }
 	}
 	return r
-}
-
-// Asking has the questions and settings of `hospital-node demo`, in the form of its flags.
-type Asking struct {
-	Tables     []string // a file for each hospital, or one that is dealt out; none: the data of a task
-	Dictionary string   // file; empty: what the tables suggest
-	Questions  []string
-	Study      string   // file of a study that has the questions
-	Reveal     string   // study.RevealAnswer or study.RevealCoefficients; empty: totals
-	Helpers    []string // further members without patients: see AskOptions
-	Complete   []string // ask about patients who lack none of these variables; AllComplete: none of any question
-	Levels     []string // of drafted variables, in their order: stage=["I", "II"]
-	Ordered    []string // drafted categories that have polynomial contrasts
-	Numeric    []string // columns of two numbers that regressions take as numbers
-}
-
-// AllComplete stands for the variables of all questions.
-const AllComplete = study.AllComplete
-
-// Read reads the tables and the questions, and begins the page of their answers. from has the task, the number of hospitals and
-// the scheme.
-func (a Asking) Read(ctx context.Context, from DemoOptions, progress func(format string, args ...any)) (AskOptions, report.Page, error) {
-	page := report.Page{Name: "Demonstration"}
-	m := Manifest{Hospitals: from.Hospitals, Data: from.Data, Split: from.Split, Dropouts: from.Dropouts, Faults: from.Faults}
-	for _, file := range a.Tables {
-		m.Members = append(m.Members, ManifestHospital{Data: file})
-	}
-
-	m.Study = study.Study{Task: from.Task, Dictionary: a.Dictionary, Analysis: study.NumberedQuestions(a.Questions), Reveal: a.Reveal}
-	m.Study.Helpers = a.Helpers
-	if len(a.Tables) == 0 {
-		m.Study.Task = cmp.Or(from.Task, "synthetic")
-	}
-
-	var err error
-	if a.Study != "" {
-		m.Study, err = study.ReadKeys(a.Study)
-		page = report.Page{Name: m.Study.Name, Population: m.Study.Population}
-	}
-	m.Study.Seed = from.Seed
-	m.Study.Privacy = cmp.Or(m.Study.Privacy, privacyOf(from.Privacy))
-	flags := study.Study{Scheme: from.Scheme, Complete: study.CompleteKey(a.Complete)}
-	flags.Hybrid = from.Hybrid
-	if err = cmp.Or(err, study.Override(&m.Study, flags)); err != nil {
-		return AskOptions{}, page, &input.Error{Cause: err}
-	}
-
-	o, err := newDemoReader(m, rehearsal.Demo{
-		StudyFile: a.Study,
-		KeyBits:   from.Bits,
-		FreshKey:  from.FreshKey,
-		Levels:    a.Levels,
-		Ordered:   a.Ordered,
-		Numeric:   a.Numeric,
-		Progress:  progress,
-	}).readQuestions(ctx)
-	return o, page, err
 }

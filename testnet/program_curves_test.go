@@ -54,11 +54,9 @@ func TestANetworkTrainsOnWithoutAHospital(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
-	require.NoError(t, err)
-	const network = "nnet(age ~ sex, rounds = 6)"
-
-	report, err := askAll(t, c, "", []string{"kill:north@7:commit"}, network)
+	m := asking(t, "synthetic", "nnet(age ~ sex, rounds = 6)")
+	m.Faults = []string{"kill:north@7:commit"}
+	report, err := askNodes(t, m, Options{})
 	require.NoError(t, err)
 	if r := report.Training[0]; len(r.Absences) != 1 || r.Absences[0].To != 6 || r.End != curve.Finished || report.AggregateError != 0 {
 		t.Error(r.Text())
@@ -68,7 +66,8 @@ func TestANetworkTrainsOnWithoutAHospital(t *testing.T) {
 		"would not come back": {"kill:north@0:commit"},
 		"loses its quorum for good, since it needs 3 of the 4 hospitals and 2": {"kill:north@7:commit", "kill:south@8:commit"},
 	} {
-		_, err := askAll(t, c, "", faults, network)
+		m.Faults = faults
+		_, err := askNodes(t, m, Options{})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v: %v, want an error with %q", faults, err, want)
 		}

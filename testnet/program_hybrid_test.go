@@ -11,14 +11,14 @@ import (
 	"consilium/internal/base/words"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
-	"consilium/model/analysis"
 	"consilium/node/nodetest"
+	"consilium/node/study"
 	"consilium/node/study/defaults"
 	"consilium/node/trainer"
 	"consilium/node/trainer/footprint"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
-	"consilium/testnet/cohort"
+	"consilium/testnet/rehearsal"
 )
 
 // Each kind of update has about 60,000 words, of which plain Paillier would send more than twice as many bytes.
@@ -101,11 +101,11 @@ func TestAWideNetworkTrainsUnderHybridEncryption(t *testing.T) {
 	t.Parallel()
 
 	for _, epsilon := range nodetest.Sample(t, 0.0, 8.0) {
-		c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
-		require.NoError(t, err)
-		context := analysis.Context{Dictionary: c.Dictionary, Exact: true, Private: epsilon > 0}
-		q, err := analysis.Ask("nnet(sex ~ age, hidden = c(90, 90), rounds = 2)", context)
-		require.NoError(t, err)
+		m := asking(t, "synthetic", "nnet(sex ~ age, hidden = c(90, 90), rounds = 2)")
+		m.Study.Scheme = protocol.SchemePaillier
+		m.Study.Hybrid = true
+		m.Study.Privacy = privacyOf(epsilon)
+		m.LiftRules = epsilon == 0 // a sum that is long enough for the hybrid scheme has more weights than there are patients
 
 		var summary string
 		opt := quietOptions()
@@ -114,9 +114,7 @@ func TestAWideNetworkTrainsUnderHybridEncryption(t *testing.T) {
 				summary = e.Detail
 			}
 		}
-		ask := AskOptions{Cohort: c, Questions: analysis.Together{q}, Scheme: protocol.SchemePaillier, Epsilon: epsilon}
-		ask.keys.Hybrid = true
-		r, err := Ask(t.Context(), ask, opt)
+		r, err := askNodes(t, m, opt)
 		require.NoError(t, err)
 
 		if a := r.Answers[0]; r.AggregateError != 0 || a.Model == nil || !strings.Contains(summary, "under a fresh ring-LWE key") {
@@ -168,19 +166,18 @@ func TestADemoNamesTheSwitchWhereAStepIsSlow(t *testing.T) {
 }
 
 func TestQuestionsTakeTheKeyOfADemo(t *testing.T) {
-	demo := DemoOptions{Scheme: protocol.SchemePaillier, Bits: 768, FreshKey: true, Hybrid: true}
-	ask, _, err := Asking{Questions: []string{"nnet(sex ~ age, hidden = 2)"}}.Read(t.Context(), demo, t.Logf)
-	require.NoError(t, err)
-	q, err := ask.prepare(t.Context())
-	require.NoError(t, err)
+	m := asking(t, "synthetic", "nnet(sex ~ age, hidden = 2)")
+	m.Study.Scheme, m.Study.Hybrid = protocol.SchemePaillier, true
+	settings := rehearsal.Demo{KeyBits: 768, FreshKey: true}
+	q := prepared(t, m, settings)
 	if got := q.key.Describe(); !strings.Contains(got, "768 bits was dealt") || !q.study.Hybrid {
 		t.Errorf("%s, and hybrid is %v", got, q.study.Hybrid)
 	}
 
 	// Without a key the flags are refused, by sums as on shares.
-	ask.Scheme, ask.keys.Hybrid = "", false
-	for _, ask.Coefficients = range []bool{false, true} {
-		if _, err := Ask(t.Context(), ask, quietOptions()); !strings.Contains(fmt.Sprint(err), "only apply to scheme paillier") {
+	m.Study.Scheme, m.Study.Hybrid = "", false
+	for _, m.Study.Reveal = range []string{"", study.RevealAnswer} {
+		if err := m.Check(t.Context(), settings); !strings.Contains(fmt.Sprint(err), "only apply to scheme paillier") {
 			t.Errorf("got %v, want a refusal of --bits", err)
 		}
 	}

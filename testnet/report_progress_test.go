@@ -2,7 +2,6 @@ package testnet
 
 import (
 	"fmt"
-	"log/slog"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model"
-	"consilium/model/analysis"
 )
 
 // playTraining tells the events of thirty training rounds between a standardisation and an evaluation. d misses rounds 4 to 6.
@@ -83,14 +81,11 @@ func TestProgressOnATerminalKeepsOneLine(t *testing.T) {
 func TestProgressCountsTheRoundsOfANetwork(t *testing.T) {
 	long.SkipIfShort(t)
 
-	ward := merged(cohortOf(t, "ward"), "aachen", "bern", "chur")
-	q, err := analysis.Ask("nnet(died ~ age + sex, rounds = 3)", analysis.Context{Dictionary: ward.Dictionary, Exact: true})
-	require.NoError(t, err)
+	ward := merged(t, asking(t, "ward", "nnet(died ~ age + sex, rounds = 3)"), "aachen", "bern", "chur")
 
 	var lines strings.Builder
 	p := &Progress{Tell: func(format string, args ...any) { fmt.Fprintf(&lines, format+"\n", args...) }}
-	_, err = Ask(t.Context(), AskOptions{Cohort: ward, Questions: analysis.Together{q}},
-		Options{Logger: slog.New(slog.DiscardHandler), Tell: p.Event})
+	_, err := askNodes(t, ward, Options{Tell: p.Event})
 	require.NoError(t, err)
 
 	if !regexp.MustCompile(`(?m)^round 1/3 (.|\n)*^round 3/3 .*\n(evaluate .*\n)+\z`).MatchString(lines.String()) {

@@ -18,6 +18,7 @@ import (
 	"consilium/node/study"
 	"consilium/node/trainer/trainertest"
 	"consilium/testnet/reference"
+	"consilium/testnet/rehearsal"
 )
 
 // swept returns the scenario of a manifest.
@@ -88,8 +89,7 @@ func TestQuestionsGetTheSameDefaultsEverywhere(t *testing.T) {
 			t.Errorf("%s: a proposal gets %q and a sweep %q, want %q", call, defaultsOf(proposal), defaultsOf(sweep.study), want)
 		}
 
-		demo, err := demoQuestions{texts: []string{call}}.read(sweep.cohort.Dictionary, false, false)
-		require.NoError(t, err)
+		demo := prepared(t, asking(t, "synthetic", call), rehearsal.Demo{}).study.Questions().Unlimited()
 		got := stateLayout(t, demo, sweep.cohort.Tables)
 		layout := stateLayout(t, proposal.Questions().Unlimited(), sweep.cohort.Tables)
 		if !maps.Equal(got, layout) || got == nil && demo.Weights() > 0 {
@@ -101,11 +101,10 @@ func TestQuestionsGetTheSameDefaultsEverywhere(t *testing.T) {
 func TestADemoOfANetworkGetsTheQuorumOfANewStudy(t *testing.T) {
 	const call = "nnet(sex ~ age)"
 	sweep := swept(t, write(t, fmt.Sprintf("away = 0\nhospitals = 10\n[study]\ncolluders = 3\nanalysis.q = %q\n", call), nil))
-	ask := AskOptions{Cohort: sweep.cohort, Questions: sweep.study.Questions(), Scheme: sweep.study.Scheme}
-	ask.keys.Colluders = 3
+	m := asking(t, "synthetic", call)
+	m.Hospitals, m.Study.Colluders = 10, 3
 
-	demo, err := newQuestions(ask)
-	require.NoError(t, err)
+	demo := prepared(t, m, rehearsal.Demo{})
 	if demo.study.Quorum == "" || demo.study.Quorum != sweep.study.Quorum || demo.t != sweep.t {
 		t.Errorf("a demo has the quorum %q of %+v, want %q of %+v", demo.study.Quorum, demo.t, sweep.study.Quorum, sweep.t)
 	}
@@ -193,8 +192,7 @@ func TestOnlyASavedRunCarriesSomeOfItsNetworks(t *testing.T) {
 	for _, q := range sweep.study.Questions() {
 		calls = append(calls, q.Text)
 	}
-	demo, err := demoQuestions{texts: calls}.read(sweep.cohort.Dictionary, false, false)
-	require.NoError(t, err)
+	demo := prepared(t, asking(t, "synthetic", calls...), rehearsal.Demo{}).study.Questions().Unlimited()
 	if got, want := demo.Weights(), sweep.study.Questions().Unlimited().Weights(); got != want { // a network that carries sums one more
 		t.Errorf("a demo sums %d values in a round, want the %d of a study", got, want)
 	}

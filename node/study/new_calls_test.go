@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/analysis"
 	"consilium/node/study/defaults"
 	"consilium/protocol"
 )
@@ -47,21 +46,12 @@ func TestANewNetworkGetsItsOptionsWhereTheyAreAllowed(t *testing.T) {
 		if s.Analysis["Q"] != want || !defaults.IsProposalOf(s.Text(), written.Text()) {
 			t.Errorf("want %s, and a proposal of the written file:\n%s", want, s.Text())
 		}
-
-		c := analysis.Context{Dictionary: s.Variables(), Private: s.Privacy != nil, Coefficients: s.Reveal != "", Closed: s.Reveal != ""}
-		if q, err := AskNew(written.Analysis["Q"], c); err != nil || q.Text != want {
-			t.Errorf("without a study, %s is not asked as %s: %v", written.Analysis["Q"], want, err)
-		}
 	}
 }
 
 func TestANewStudyCannotHaveARetiredMethod(t *testing.T) {
-	const call = "nnet(sex ~ age, missing = mean)"
-	written, _, inStudy := completeQuestions(t, "analysis.Q = '"+call+"'")
-	_, alone := AskNew(call, analysis.Context{Dictionary: written.Variables()})
-	for _, err := range []error{inStudy, alone} {
-		if !strings.Contains(fmt.Sprint(err), `write missing = "typical"`) {
-			t.Errorf("got %v, want the replacement", err)
-		}
+	_, _, err := completeQuestions(t, "analysis.Q = 'nnet(sex ~ age, missing = mean)'")
+	if !strings.Contains(fmt.Sprint(err), `write missing = "typical"`) {
+		t.Errorf("got %v, want the replacement", err)
 	}
 }

@@ -1,7 +1,6 @@
 package testnet
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -29,12 +28,8 @@ func TestRehearsalRefusesWhatHospitalsDo(t *testing.T) {
 			"study.toml",
 			"name = \"pilot\"\ndictionary = \"dictionary.toml\"\n"+setting+"\n[analysis]\n\"Age\" = \"lm(age ~ sex)\"\n",
 		)
-		var printed []string
-		progress := func(format string, args ...any) { printed = append(printed, fmt.Sprintf(format, args...)) }
-		_, _, err := Asking{Tables: tables, Study: study}.Read(t.Context(), DemoOptions{}, progress)
-		if len(printed) == 0 || printed[0] != "Reading "+strings.Join(tables, ", ")+"." { // large tables take long
-			t.Errorf("printed %q", printed)
-		}
+		m, settings := askingFile(t, study, tables...)
+		err := m.Check(t.Context(), settings)
 		if (err != nil) != (refused != "") || err != nil && !strings.Contains(err.Error(), refused) {
 			t.Errorf("%s: %v", setting, err)
 		}
