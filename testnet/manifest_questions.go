@@ -12,10 +12,12 @@ import (
 
 	"consilium/model/outcome"
 	"consilium/model/table"
+	"consilium/node"
 	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/node/study"
+	"consilium/node/tables"
 	"consilium/protocol"
 	"consilium/testnet/cohort"
 	"consilium/testnet/rig"
@@ -51,8 +53,8 @@ func (r *questionsReader) findDictionary(s *scenario) (err error) {
 		if _, err = table.ReadDictionary(r.file.Path(r.Study.Dictionary)); err == nil { // which explains what is wrong with it
 			r.dictionary, err = os.ReadFile(r.file.Path(r.Study.Dictionary))
 		}
-	case r.Saved != nil && r.Saved.Dictionary != "":
-		r.dictionary = []byte(r.Saved.Dictionary)
+	case r.savedByOther().Dictionary != "":
+		r.dictionary = []byte(r.savedByOther().Dictionary)
 	default:
 		var drafted *cohort.Cohort
 		if drafted, _, err = cohort.Draft(r.ctx, files, r.asked()); err == nil {
@@ -252,10 +254,22 @@ func (r *questionsReader) makeJob(s *scenario, p protocol.Party) (*job.Job, erro
 	if err == nil && (s.mode == Sim || !s.study.Questions().IsAdaptive()) {
 		err = rig.SeedDraws(m, s.seed)
 	}
+	if err == nil && ranWithoutHomes(s.savedBy) && r.sources[p-1].File != "" {
+		err = markBegun(r.ctx, m.Home, s.study)
+	}
 	if err != nil {
 		return nil, err
 	}
 	return job.New(r.ctx, job.Place{Home: m.Home, Roster: s.homes.roster, Self: p}, s.study, "")
+}
+
+// markBegun binds a study to the table of a home. Like any study that has begun, it then goes on where a new one would need a decision.
+func markBegun(ctx context.Context, home string, s *study.Study) error {
+	current, err := tables.Current(ctx, home)
+	if err != nil {
+		return err
+	}
+	return current.Begin(node.StudyDir(home, s.Hash()))
 }
 
 // checkTables returns what a person has to decide about the hospitals' files, or else the reports on the tables that this person knows.
@@ -263,11 +277,10 @@ func (r *questionsReader) makeJob(s *scenario, p protocol.Party) (*job.Job, erro
 func (r *questionsReader) checkTables(s *scenario, files []string, reports []*table.Report) ([]*table.Report, error) {
 	undecided := cohort.Undecided(files, reports)
 	given := r.tableFiles()
-	switch len(given) {
-	case 0:
+	switch {
+	case len(given) == 0:
 		return nil, undecided
-	case 1:
-	default:
+	case len(given) > 1 || ranWithoutHomes(s.savedBy):
 		return reports, undecided
 	}
 

@@ -52,6 +52,12 @@ func hadMajority(release string) bool {
 	return release != "" && node.CompareVersions(release, "0.18.0") < 0
 }
 
+// ranWithoutHomes reports whether a run was saved by an earlier release whose sweeps kept the tables in memory. They applied no disclosure
+// rule, asked nothing about a hospital's part, and drew other test patients.
+func ranWithoutHomes(release string) bool {
+	return release != "" && release != node.Version && node.CompareVersions(release, "0.19.0") <= 0
+}
+
 // hadOwnDefaults reports whether the sweeps of a release had other defaults than its proposals.
 func hadOwnDefaults(release string) bool {
 	return release == firstReleaseWithSweeps || release == "0.7.0"

@@ -107,6 +107,9 @@ func (m *Manifest) whyOtherState(file input.File) string {
 	case m.Saved == nil && !m.trainsTask():
 		return fmt.Sprintf("release %s has saved no dictionary and no pack with it, and this release may draft, pack or compute otherwise, "+
 			"or else %s. For the saved state, run release %[1]s", release, edited)
+	case ranWithoutHomes(release) && m.Study.Analysis != nil:
+		return fmt.Sprintf("this release draws a network's test patients as a study does, and may compute otherwise than %s, or else %s. "+
+			"For the saved state, run release %[1]s", release, edited)
 	default:
 		return fmt.Sprintf("this release may compute otherwise than %s, or else %s. For the saved state, run release %[1]s", release, edited)
 	}

@@ -26,6 +26,8 @@ type Cohort struct {
 	Notes      []string // how the tables were read, and what could not be used
 	Names      []string
 	Tables     []*table.Table
+
+	confirmed map[string][]any // the key confirm of a built-in task's table.toml
 }
 
 // DefaultHospitals is the default number of hospitals in a demonstration.
@@ -170,6 +172,7 @@ func FromTask(ctx context.Context, name, folder string, hospitals int, seed uint
 	}
 
 	m.Folder = folder
+	c.confirmed = m.Confirm
 	switch {
 	case task.Generator != nil:
 		return c, c.generate(cmp.Or(hospitals, DefaultHospitals), seed, m)

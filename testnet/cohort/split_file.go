@@ -25,7 +25,7 @@ type Parts struct {
 }
 
 // SplitFile partitions a table as [FromFiles] does, and writes each hospital's part into dir. Unlike [Cohort.WriteTables] it keeps all
-// columns and the text of every cell, so any dictionary that fits the table also fits the parts.
+// columns and the spelling of their cells, so any dictionary that fits the table also fits the parts.
 func SplitFile(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*Parts, error) {
 	p, err := splitFile(ctx, dir, dictionary, file, hospitals, about)
 	if err != nil {
@@ -85,7 +85,7 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	for h, text := range texts {
 		name := a.names[h]
 		keys["file"] = name + ".csv"
-		mapping, err := keeper.mappingOfPart(keys, text, func(row int) bool { return row < len(a.owners) && a.owners[row] == h })
+		text, mapping, err := keeper.keep(keys, text, func(row int) bool { return row < len(a.owners) && a.owners[row] == h })
 		if err != nil {
 			return nil, err
 		}

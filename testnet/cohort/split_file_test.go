@@ -64,11 +64,13 @@ func TestSplitFileRefusesHospitalsWithoutPatients(t *testing.T) {
 
 // Site b has only cells that can be read in two ways.
 func TestPartsKeepTheFormatsOfTheTable(t *testing.T) {
-	for _, c := range []struct{ a, b, refusal string }{
+	for _, c := range []struct{ a, b string }{
 		{a: "0,50|7 1.300,50|8 2.100,50|9", b: "1.234|7 2.345|8 900|9"},
 		{a: "03/24/2024|7 05/13/2024|8", b: "03/01/2024|7 05/01/2024|9"},
 		{a: "1,5|0.25 2,5|0.75", b: "3,5|1.25 4,5|1.250"},
-		{a: "0,50|0.25 2.500,50|0.75", b: "1.234|1.25 2.345|1.75", refusal: "x would be read differently in the part b.csv"},
+		{a: "0,50|0.25 2.500,50|0.75", b: "1.234|1.25 2.345|1.75"},
+		{a: "900,50|1.25 2.500,50|1.75", b: "1.234|1.250 2.345|1.750"},
+		{a: "03/24/2024|24/03/2024 05/13/2024|13/05/2024", b: "03/01/2024|01/04/2024 05/01/2024|02/06/2024"},
 	} {
 		text := "site|x|y\n"
 		for row := range 30 {
@@ -78,12 +80,6 @@ func TestPartsKeepTheFormatsOfTheTable(t *testing.T) {
 		about := Asked{Split: "site"}
 
 		parts, err := SplitFile(t.Context(), t.TempDir(), "", file, 0, about)
-		if c.refusal != "" {
-			if err == nil || !strings.Contains(err.Error(), c.refusal) {
-				t.Errorf("%s: got %v, want %q", c.b, err, c.refusal)
-			}
-			continue
-		}
 		require.NoError(t, err)
 
 		want, err := FromFiles(t.Context(), "", []string{file}, 0, about)

@@ -17,7 +17,8 @@ import (
 type formatKeeper struct {
 	mapping    *table.Mapping // of the whole table
 	whole      *table.Table
-	variables  []string // that must read alike; nil: all
+	report     *table.Report // on the whole
+	variables  []string      // that must read alike; nil: all
 	candidates []formats
 	patient    string // the column that was guessed to identify patients, of whom too few may return in a part
 }
@@ -41,7 +42,7 @@ func newFormatKeeper(ctx context.Context, m *table.Mapping, d *table.Dictionary,
 	}
 	ofStudy.decimal, ofStudy.dates = report.Formats()
 
-	k.whole = whole
+	k.whole, k.report = whole, report
 	if report.Account.IsGuessed {
 		k.patient = report.Account.Column
 	}
@@ -49,31 +50,35 @@ func newFormatKeeper(ctx context.Context, m *table.Mapping, d *table.Dictionary,
 	return k, nil
 }
 
-// mappingOfPart returns a table.toml with the given keys and the formats under which a part's text has the values of its rows in the
-// whole table.
-func (k *formatKeeper) mappingOfPart(keys map[string]any, text []byte, has func(row int) bool) ([]byte, error) {
+// keep returns a part's text, and a table.toml with the given keys, under which it has the values of its rows in the whole table. The text
+// changes only if the columns differ in their formats, for which a table.toml has no keys.
+func (k *formatKeeper) keep(keys map[string]any, text []byte, has func(row int) bool) (kept, mapping []byte, err error) {
 	want := k.whole.Select(has)
 
 	var differing string
-	for _, f := range k.candidates {
-		file, err := toml.Marshal(f.addTo(keys))
-		if err != nil {
-			return nil, err
+	for i, f := range append(slices.Clone(k.candidates), formats{}) {
+		if i == len(k.candidates) {
+			if text, err = k.report.Unambiguous(text); err != nil {
+				return nil, nil, err
+			}
 		}
-		m, err := table.ParseMapping(file)
+		if mapping, err = toml.Marshal(f.addTo(keys)); err != nil {
+			return nil, nil, err
+		}
+		m, err := table.ParseMapping(mapping)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		got, _, err := table.Read(text, m, want.Dictionary)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 
 		if differing = k.firstDifference(got, want); differing == "" {
-			return file, nil
+			return text, mapping, nil
 		}
 	}
-	return nil, fmt.Errorf("split: %s would be read differently in the part %s than in %s: write all columns with the same decimal "+
+	return nil, nil, fmt.Errorf("split: %s would be read differently in the part %s than in %s: write all columns with the same decimal "+
 		"mark and the same order of day and month", differing, keys["file"], k.mapping.Source())
 }
 

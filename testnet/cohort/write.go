@@ -73,6 +73,11 @@ func (c *Cohort) WriteTables(dir string) (mappings []string, err error) {
 		return nil, err
 	}
 
+	confirmed, err := toml.Marshal(map[string]any{"confirm": c.confirmed})
+	if err != nil {
+		return nil, err
+	}
+
 	var files []durable.File
 	for i, name := range c.Names {
 		rows, patient := withPatientColumn(c.Tables[i])
@@ -81,7 +86,7 @@ func (c *Cohort) WriteTables(dir string) (mappings []string, err error) {
 			return nil, err
 		}
 
-		mapping := fmt.Appendf(nil, "file = %q\npatient = %q\n%s", name+".csv", patient, writtenFormat)
+		mapping := fmt.Appendf(nil, "file = %q\npatient = %q\n%s%s", name+".csv", patient, writtenFormat, confirmed)
 		mappings = append(mappings, filepath.Join(dir, name+".table.toml"))
 		files = append(files,
 			durable.File{Name: filepath.Join(dir, name+".csv"), Data: text},
