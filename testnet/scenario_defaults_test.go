@@ -249,7 +249,7 @@ func TestASavedRunOfAnotherReleaseKeepsItsDictionary(t *testing.T) {
 		rows += fmt.Sprintf("%d,%d,%d\n", 20+i*7%60, i%13, i*i/3%2)
 	}
 	dir := t.TempDir()
-	sweepInto(t, dir, write(t, "away = 0\nruns = 1\ndata = 't.csv'\nstudy.analysis.q = 'nnet(y ~ ., rounds = 3)'\n", map[string]string{"t.csv": rows}))
+	sweepInto(t, dir, write(t, "away = 0\nruns = 1\ndata = 't.csv'\nstudy.analysis.q = 'nnet(y ~ ., rounds = 3, test = 0)'\n", map[string]string{"t.csv": rows}))
 	file := filepath.Join(dir, "runs", "away-0-seed-0.toml")
 	m, _, err := decodeManifest(file)
 	require.NoError(t, err)
@@ -265,7 +265,7 @@ func TestASavedRunOfAnotherReleaseKeepsItsDictionary(t *testing.T) {
 		return strings.Join(strings.Fields(sweepInto(t, "", file).Text()), " ")
 	}
 
-	// Today's draft gains a variable, as it might by another rule.
+	// Today's draft gains a variable, as it might by another rule. The wider rows would draw other test patients, so there are none.
 	m.Replay.Release = "0.17.0"
 	wider := regexp.MustCompile(`(?m)^(\d+)(,.*)$`).ReplaceAllString(rows, "$1$2,1$1")
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "runs", m.Folder, "t.csv"), []byte(strings.Replace(wider, ",y", ",y,more", 1)), 0o600))

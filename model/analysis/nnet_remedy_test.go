@@ -145,3 +145,30 @@ func TestAdviceAdmitsThatItDropsInputsBlindly(t *testing.T) {
 		t.Errorf("the refusal is %q", why)
 	}
 }
+
+func TestOnlyADisclosureRuleCountsAsBroken(t *testing.T) {
+	const allowed, rare = "lm(age ~ crp)", "lm(age ~ `ASA class`)"
+	tables := withRareLevel("ASA class")
+
+	for _, c := range []struct {
+		texts             []string
+		isRefused, breaks bool
+	}{
+		{[]string{allowed}, false, false},
+		{[]string{"nnet(died ~ age, hidden = 2, optimiser = sgd, rate = 1000, decay = 1000, rounds = 200)"}, true, false},
+		{[]string{rare}, true, true},
+		{[]string{allowed, rare}, true, true},
+		{[]string{"nnet(died ~ ., hidden = 20, rounds = 1)"}, true, true},
+	} {
+		var all Together
+		for _, text := range c.texts {
+			all = append(all, question(t, text, Context{Dictionary: clinic}))
+		}
+
+		known := learn(t, all, tables)
+		why := all.Answer(known)[len(all)-1].Refused
+		if got := all.BreaksRule(known); got != c.breaks || (why != "") != c.isRefused {
+			t.Errorf("%q: BreaksRule is %t beside the refusal %q", c.texts, got, why)
+		}
+	}
+}

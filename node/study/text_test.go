@@ -1,6 +1,8 @@
 package study
 
 import (
+	"maps"
+	"slices"
 	"testing"
 
 	"consilium/internal/test/require"
@@ -23,6 +25,33 @@ rate      = { range = [0, 9] }
 	} {
 		if got := Respell(typed, d, nil); got != want {
 			t.Errorf("%s became %s, want %s", typed, got, want)
+		}
+	}
+}
+
+func TestEncodedQuestionsKeepTheOrderOfTheirTitles(t *testing.T) {
+	const quoted = `Zones, "all"`
+	s := Study{Name: "s", Dictionary: "d.toml", Privacy: &Privacy{Epsilon: 3}}
+	s.Analysis = map[string]string{quoted: "table1(age ~ sex)", "Ages": "table1(~ age)", "Men": "table1(~ sex)"}
+	read := func(string) ([]byte, error) {
+		return []byte("[variable]\nage = {range = [18, 110], step = 1}\nsex = {levels = ['f', 'm']}\n"), nil
+	}
+
+	for _, c := range []struct{ titles, want []string }{
+		{[]string{quoted, "Ages", "Men"}, []string{quoted, "Ages", "Men"}},
+		{nil, []string{"Ages", "Men", quoted}},
+	} {
+		text, err := EncodeInOrder(s, c.titles)
+		require.NoError(t, err)
+		parsed, err := Parse(text, read)
+		require.NoError(t, err)
+
+		var got []string
+		for _, q := range parsed.Questions() {
+			got = append(got, q.Title)
+		}
+		if !slices.Equal(got, c.want) || !maps.Equal(parsed.Analysis, s.Analysis) || parsed.Privacy == nil {
+			t.Errorf("the titles are %q, want %q and the same study in\n%s", got, c.want, text)
 		}
 	}
 }
