@@ -56,7 +56,14 @@ func withTables(m Manifest, files ...string) Manifest {
 func merged(t testing.TB, m Manifest, names ...string) Manifest {
 	t.Helper()
 	c := prepared(t, m, rehearsal.Demo{}).cohort
-	fewer := &cohort.Cohort{Dictionary: c.Dictionary, Names: names}
+	if m.Study.Task != "" { // its cohort also knows which odd values are real
+		var err error
+		c, err = cohort.FromTask(t.Context(), m.Study.Task, m.Data, 0, m.Study.Seed)
+		require.NoError(t, err)
+	}
+
+	fewer := *c
+	fewer.Names, fewer.Tables = names, nil
 	for range names {
 		fewer.Tables = append(fewer.Tables, &table.Table{Dictionary: c.Dictionary, Columns: map[string][]float64{}})
 	}

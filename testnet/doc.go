@@ -7,22 +7,30 @@
 // # Files
 //
 // Every run begins as a [Manifest], from which manifestReader.scenario (manifest.go) builds the scenario. `hospital-node demo` enters by
-// [Manifest.Rehearse]. Each kind of study has its options and workload in one group:
+// [Manifest.Rehearse], and a file by [Run]. Each kind of study has its options and workload in one group:
 //
 //	demo*        the model of a task, as `hospital-node demo` trains it
-//	ask*         statistical questions, from sums or on secret shares
+//	ask*         statistical questions and nnet, from sums or on secret shares: their workload, faults and report
 //	program*     a user's training program, with or without differential privacy
 //	shares_*     a task trained on secret shares, and resharing after a dropout
 //	manifest*    a testnet that a file or the flags describe, with one study or several in turn
 //	sweep*       a manifest under absences in time, simulated for several rates, seeds, schemes and thresholds
+//	saved_*      what a saved run of a sweep keeps of its inputs, and of its release's defaults
 //	sums.go      any work that the caller supplies
 //
-// All of them share the rest:
+// Questions run as in a real study (manifest_questions.go). Each hospital imports its table into a home, and [job.New] decides there
+// whether it takes part and what it computes, under every disclosure rule unless the manifest lifts them. The verifier and a sweep take
+// their work from the same jobs. Tasks and programs get their rows without those rules.
+//
+// All kinds share the rest:
 //
 //	scenario*    what is to run: tables, homes, the Paillier key, faults, and the workload interface
 //	network*     the run itself: each hospital's state, crash and Byzantine faults, events, and where the nodes run
 //	verify.go    the checks of a finished run against the computation in the clear
 //	report*      the results as JSON, text and HTML, and the lines of progress
+//
+// Homes hold patients, so they lie in a private temporary folder until the scenario is closed. [Options.Dir] gets only what folder.keep
+// (scenario_homes.go) copies.
 //
 // Package standing (`testnet up`) and simulation.go (`sim`) need no scenario.
 //

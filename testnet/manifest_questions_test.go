@@ -64,19 +64,28 @@ func TestTheFolderOfARunKeepsNoPatient(t *testing.T) {
 
 func TestASweepKeepsTheRulesUnlessTheyAreLifted(t *testing.T) {
 	long.SkipIfShort(t)
-	const manifest = "away = 0\nruns = 1\ndata = 't.csv'\nstudy.analysis.q = 'nnet(y ~ age, hidden = 40, rounds = 2)'\n"
-	tables := map[string]string{"t.csv": ownPatients(240)}
-
-	if _, err := SweepFile(t.Context(), write(t, manifest, tables), SweepOptions{}); !strings.Contains(fmt.Sprint(err), "121 weights") {
-		t.Errorf("got %v, want a refusal for too few patients", err)
+	rows := "age,y,ward\n"
+	for i := range 240 { // a single patient is in ward c
+		rows += fmt.Sprintf("%d,%d,%c\n", 20+i*7%60, i*i/3%2, "abc"[i%2+i/239])
+	}
+	files := map[string]string{
+		"t.csv":  rows,
+		"d.toml": "[variable]\nage = {range = [0, 120]}\ny = {levels = ['0', '1']}\nward = {levels = ['a', 'b', 'c']}\n",
 	}
 
-	// The sweeps of earlier releases applied no rules.
-	for _, head := range []string{"lift_rules = true\n", "replay.release = '0.18.0'\n"} {
-		dir := t.TempDir()
-		sweepInto(t, dir, write(t, head+manifest, tables))
-		if loss := column(t, dir, "runs.csv", "loss")[0]; !(loss > 0) {
-			t.Errorf("%q: the loss is %v", head, loss)
+	for _, c := range []struct {
+		head, call string
+		isRefused  bool
+	}{
+		{"", "nnet(y ~ age + ward, rounds = 2, test = 0)", true},
+		{"", "lm(age ~ ward)", true},
+		{"lift_rules = true", "nnet(y ~ age + ward, rounds = 2, test = 0)", false},
+		{"replay.release = '0.18.0'", "lm(age ~ ward)", false}, // its sweeps applied no rules
+	} {
+		manifest := fmt.Sprintf("%s\naway = 0\nruns = 1\ndata = 't.csv'\n[study]\ndictionary = 'd.toml'\nanalysis.q = %q\n", c.head, c.call)
+		text := sweepInto(t, "", write(t, manifest, files)).Text()
+		if strings.Contains(text, "--lift-rules") != c.isRefused || !c.isRefused && strings.Contains(text, "leave these runs out") {
+			t.Errorf("%q with %s, want a refusal: %t, in\n%s", c.head, c.call, c.isRefused, text)
 		}
 	}
 }

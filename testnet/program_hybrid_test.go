@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -102,10 +104,14 @@ func TestAWideNetworkTrainsUnderHybridEncryption(t *testing.T) {
 
 	for _, epsilon := range nodetest.Sample(t, 0.0, 8.0) {
 		m := asking(t, "synthetic", "nnet(sex ~ age, hidden = c(90, 90), rounds = 2)")
+		if epsilon == 0 { // each weight then needs three patients
+			m = asking(t, "synthetic", "nnet(y ~ age, hidden = c(64, 64), rounds = 2, test = 0)")
+			m = withTables(m, filepath.Join(t.TempDir(), "all.csv"))
+			require.NoError(t, os.WriteFile(m.Data, []byte(ownPatients(14_000)), 0o600))
+		}
 		m.Study.Scheme = protocol.SchemePaillier
 		m.Study.Hybrid = true
 		m.Study.Privacy = privacyOf(epsilon)
-		m.LiftRules = epsilon == 0 // a sum that is long enough for the hybrid scheme has more weights than there are patients
 
 		var summary string
 		opt := quietOptions()

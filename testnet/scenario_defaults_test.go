@@ -249,7 +249,8 @@ func TestASavedRunOfAnotherReleaseKeepsItsDictionary(t *testing.T) {
 		rows += fmt.Sprintf("%d,%d,%d\n", 20+i*7%60, i%13, i*i/3%2)
 	}
 	dir := t.TempDir()
-	sweepInto(t, dir, write(t, "away = 0\nruns = 1\ndata = 't.csv'\nstudy.analysis.q = 'nnet(y ~ ., rounds = 3, test = 0)'\n", map[string]string{"t.csv": rows}))
+	const asThen = "lift_rules = true\naway = 0\nruns = 1\ndata = 't.csv'\n" // the sweeps of 0.17.0 applied no rules
+	sweepInto(t, dir, write(t, asThen+"study.analysis.q = 'nnet(y ~ ., rounds = 3, test = 0)'\n", map[string]string{"t.csv": rows}))
 	file := filepath.Join(dir, "runs", "away-0-seed-0.toml")
 	m, _, err := decodeManifest(file)
 	require.NoError(t, err)

@@ -279,7 +279,9 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 
 	switch w := s.workload.(type) {
 	case *questions:
-		f.Learner = sweep.NewQuestions(convert(s.jobs, func(j *job.Job) rounds.Work { return j.Work }), len(s.study.Helpers))
+		learner := sweep.NewQuestions(convert(s.jobs, func(j *job.Job) rounds.Work { return j.Work }), len(s.study.Helpers))
+		learner.LiftsRules = s.liftsRules
+		f.Learner = learner
 		if w.Questions.IsAdaptive() {
 			f.Warnings = append(f.Warnings, "Nobody is held back: each patient is scored as if left out of the training. "+
 				"Training alone and pooled training use the same method without noise.")

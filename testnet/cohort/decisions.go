@@ -96,11 +96,7 @@ func (c *Cohort) usedVariables(asked Asked) (used, dot []string) {
 	}
 
 	dot = outcome.Except(c.Variables(), used)
-	if asked.Inputs != nil {
-		inputs := c.variablesFor(asked.Inputs)
-		dot = slices.DeleteFunc(dot, func(name string) bool { return !slices.Contains(inputs, name) })
-	}
-	return used, outcome.Except(dot, c.variablesFor(slices.Concat(subtracted, asked.Without, []string{asked.Split})))
+	return used, outcome.Except(dot, c.variablesFor(append(subtracted, asked.Split)))
 }
 
 // variablesFor returns all variables that some names of columns may mean.

@@ -23,8 +23,6 @@ import (
 type Asked struct {
 	Variables  []string // as they are called in the questions; nil: all
 	Questions  []string // as they are written, for the variables that group rows
-	Inputs     []string // the only columns for which a dot stands; nil: all
-	Without    []string // the columns for which it does not
 	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
 	Population string
 	Complete   any  // the study's key of that name
@@ -38,7 +36,6 @@ type Asked struct {
 
 	Encoding string // of the tables, if the command names one
 	Answers  Answers
-	Loaded   map[string][]byte // by file, as in [table.Options]
 
 	Split string // of a single table: COLUMN by its values, COLUMN:ALPHA by a Dirichlet distribution over them; empty: evenly
 	Seed  uint64 // of the split
@@ -270,7 +267,6 @@ func readUndecided(ctx context.Context, dictionary string, files []string, asked
 		}
 		m.Asked = asked.Variables
 		m.Options = options
-		m.Options.Loaded = asked.Loaded[file]
 		m.Clusters = clusters
 		m.Offsets = offsetsOf(asked.Questions)
 		m.Inspect = asked.Variables == nil // no question reads a file

@@ -6,6 +6,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/curve"
+	"consilium/node/rounds"
 )
 
 // flawCautions returns what the results of a study with this final state would say of a useless, unjudged or refused model, in the
@@ -27,6 +28,10 @@ func flawCautions(learner Learner, state []byte) (cautions []string) {
 		}
 		if why := l.refusal(known); why != "" {
 			cautions = append(cautions, "the figures of the model leave these runs out, because "+words.Printable(why))
+		}
+		if _, isExact := l.works[0].(rounds.Questions); isExact && !l.LiftsRules && l.ask.BreaksRule(known) {
+			cautions = append(cautions, "the disclosure rules have refused a question, as they would in a study. To sweep without them, "+
+				"add --lift-rules, or lift_rules = true in a manifest")
 		}
 	}
 

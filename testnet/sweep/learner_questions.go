@@ -17,6 +17,8 @@ const aucMetric = "auc"
 
 // Questions is the Learner of statistical questions. If some are networks, it scores the first.
 type Questions struct {
+	LiftsRules bool // the hospitals have lifted the disclosure rules, so a refusal does not suggest that
+
 	works   []rounds.Work // of each member
 	ask     analysis.Together
 	tables  []*table.Table
