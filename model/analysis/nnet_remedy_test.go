@@ -146,7 +146,7 @@ func TestAdviceAdmitsThatItDropsInputsBlindly(t *testing.T) {
 	}
 }
 
-func TestOnlyADisclosureRuleCountsAsBroken(t *testing.T) {
+func TestOnlyARuleThatCanBeLiftedCountsAsBroken(t *testing.T) {
 	const allowed, rare = "lm(age ~ crp)", "lm(age ~ `ASA class`)"
 	tables := withRareLevel("ASA class")
 
@@ -155,10 +155,9 @@ func TestOnlyADisclosureRuleCountsAsBroken(t *testing.T) {
 		isRefused, breaks bool
 	}{
 		{[]string{allowed}, false, false},
-		{[]string{"nnet(died ~ age, hidden = 2, optimiser = sgd, rate = 1000, decay = 1000, rounds = 200)"}, true, false},
 		{[]string{rare}, true, true},
 		{[]string{allowed, rare}, true, true},
-		{[]string{"nnet(died ~ ., hidden = 20, rounds = 1)"}, true, true},
+		{[]string{"nnet(died ~ age + crp, hidden = 40, rounds = 1)"}, true, false}, // no hospital can lift the limit on weights
 	} {
 		var all Together
 		for _, text := range c.texts {

@@ -32,7 +32,7 @@ rate      = { range = [0, 9] }
 func TestEncodedQuestionsKeepTheOrderOfTheirTitles(t *testing.T) {
 	const quoted = `Zones, "all"`
 	s := Study{Name: "s", Dictionary: "d.toml", Privacy: &Privacy{Epsilon: 3}}
-	s.Analysis = map[string]string{quoted: "table1(age ~ sex)", "Ages": "table1(~ age)", "Men": "table1(~ sex)"}
+	s.Analysis = map[string]string{quoted: "lm(age ~ sex)", "Ages": "table1(age ~ sex)", "Men": "glm(sex ~ age, binomial)"}
 	read := func(string) ([]byte, error) {
 		return []byte("[variable]\nage = {range = [18, 110], step = 1}\nsex = {levels = ['f', 'm']}\n"), nil
 	}

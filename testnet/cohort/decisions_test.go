@@ -41,17 +41,11 @@ func TestARehearsalAsksAboutTheVariablesThatItUses(t *testing.T) {
 	answered.Answers = Answers{line}
 	requireDecision(t, read(file, answered))
 
-	without, saved := asking("nnet(age ~ .)"), asking("nnet(age ~ .)")
-	without.Without = []string{"Sodium"}
+	saved := asking("nnet(age ~ .)")
 	saved.Rules = table.AllDigits
-	requireDecision(t, read(file, without))
 	requireDecision(t, read(file, saved))
-
-	named := asking("nnet(age ~ .)")
-	named.Inputs = []string{"sex"}
-	requireDecision(t, read(file, named))
-	named.Inputs = []string{"sex", "Sodium"}
-	requireDecision(t, read(file, named), line)
+	requireDecision(t, read(file, asking("nnet(age ~ . - Sodium)")))
+	requireDecision(t, read(file, asking("nnet(age ~ Sodium)")), line)
 
 	unlabelled := tempFile(t, "dictionary.toml", "[variable]\nage = { range = [0, 120] }\nsodium = { range = [0, 1000] }\n")
 	_, err := FromFiles(t.Context(), unlabelled, []string{file}, 3, asking("lm(age ~ .)"))
