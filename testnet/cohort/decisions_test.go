@@ -44,7 +44,7 @@ func TestARehearsalAsksAboutTheVariablesThatItUses(t *testing.T) {
 	saved := asking("nnet(age ~ .)")
 	saved.Rules = table.AllDigits
 	requireDecision(t, read(file, saved))
-	requireDecision(t, read(file, asking("nnet(age ~ . - Sodium)")))
+	requireDecision(t, read(file, asking(`nnet(age ~ . - Sodium, missing = "typical")`)))
 	requireDecision(t, read(file, asking("nnet(age ~ Sodium)")), line)
 
 	unlabelled := tempFile(t, "dictionary.toml", "[variable]\nage = { range = [0, 120] }\nsodium = { range = [0, 1000] }\n")
