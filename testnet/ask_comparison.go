@@ -76,7 +76,7 @@ func describeBetterAlone(names []string, alone []curve.Point, joint curve.Point,
 			return fmt.Sprintf("The model of %s alone is clearly better. Check whether all hospitals mean the same by their columns.", best)
 		}
 		return fmt.Sprintf("The model of %s alone is clearly better, so the joint training may have ended in a poor optimum. This line "+
-			"starts it from other weights, and draws other test patients:\n  %s", best, reseeded)
+			"starts it from other weights:\n  %s", best, reseeded)
 	}
 	return ""
 }
@@ -89,6 +89,7 @@ func (r *AskReport) modelText(d *table.Dictionary) string {
 		remarks = strings.Replace(remarks, " "+result.Untested, "", 1)
 	}
 	answer.Note = ""
+	answer.Title = "" // it is the only one
 	result := strings.Replace(report.Text(answer, d), answer.Question+"\n", "", 1)
 	equation := report.EquationText(answer)
 	result = strings.TrimSuffix(result, equation)

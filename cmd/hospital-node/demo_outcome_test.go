@@ -60,7 +60,7 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 
 	var document struct{ Answers []struct{ Note, Text string } }
 	require.NoError(t, json.Unmarshal([]byte(w.run(exitOK, demo+" --json --quiet")), &document))
-	if a := document.Answers[0]; !strings.Contains(a.Note, method) || !strings.Contains(printed, strings.Split(a.Text, "\n")[0]) {
+	if a := document.Answers[0]; !strings.Contains(a.Note, method) || !strings.Contains(printed, strings.TrimPrefix(strings.Split(a.Text, "\n")[0], "Question 1")) {
 		t.Errorf("the JSON has %+v, want the whole note and the terminal's text", a)
 	}
 
@@ -86,7 +86,7 @@ func TestADemoReadsLikeATraining(t *testing.T) {
 	if losses := figuresAfter(t, printed, `(?s) 4/12 +test loss (\S+).*12/12 +test loss (\S+)`); !(losses[1] < losses[0]) {
 		t.Errorf("the test losses are %v, want them to fall", losses)
 	}
-	w.expect(w.run(exitOK, demo+" --rounds 1 --verbose"), "inferred from the tables: age (", "nnet(readmitted ~ .")
+	w.expect(w.run(exitOK, demo+" --rounds 1 --verbose"), "The dot stands for age,", "nnet(readmitted ~ .")
 }
 
 func TestAPrivateDemoEndsWithItsMethodWithoutNoise(t *testing.T) {
@@ -150,7 +150,7 @@ func TestADemoOffersAnotherSeedAfterAPoorOptimum(t *testing.T) {
 	}
 }
 
-func TestADemoEndsWithTheConsentThatPartnersWouldNeed(t *testing.T) {
+func TestADemoNamesThePartnersThatContradictMergedStages(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
@@ -167,9 +167,9 @@ func TestADemoEndsWithTheConsentThatPartnersWouldNeed(t *testing.T) {
 
 	const demo = "demo a.csv b.csv c.csv --exact --outcome died"
 	printed := w.run(exitOK, demo)
-	w.expect(printed, "which the rows of b.csv and c.csv contradict")
-	if !strings.HasSuffix(strings.TrimSpace(printed), demo+" --without referred") {
-		t.Errorf("want the line with --without at the end of:\n%s", printed)
+	const contradicts = ": Stage: the model tells I and IV apart only by Referred"
+	if w.expect(printed, "\nb"+contradicts, "\nc"+contradicts, "--without referred"); strings.Contains(printed, "\na"+contradicts) {
+		t.Errorf("the proposer contradicts itself:\n%s", printed)
 	}
 }
 

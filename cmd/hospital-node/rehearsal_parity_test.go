@@ -1,10 +1,11 @@
 package main
 
 import (
-	"bytes"
 	"encoding/json"
 	"maps"
+	"math"
 	"path/filepath"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -37,6 +38,23 @@ func (o outcomeOfLine) withoutPermitted() outcomeOfLine {
 		}
 	}
 	return o
+}
+
+// isNear compares two JSON values, whose numbers may differ by a tolerance.
+func isNear(a, b any, tolerance float64) bool {
+	near := func(a, b any) bool { return isNear(a, b, tolerance) }
+	switch a := a.(type) {
+	case float64:
+		b, is := b.(float64)
+		return is && math.Abs(a-b) <= tolerance*max(1, math.Abs(b))
+	case []any:
+		b, is := b.([]any)
+		return is && slices.EqualFunc(a, b, near)
+	case map[string]any:
+		b, is := b.(map[string]any)
+		return is && maps.EqualFunc(a, b, near)
+	}
+	return a == b
 }
 
 func (w *workspace) answersIn(folder string) []map[string]any {
@@ -120,11 +138,17 @@ func TestARehearsalEndsAsItsStudy(t *testing.T) {
 			w.startTestnet(tables)
 			real := w.conductLine(members, flags).withoutPermitted()
 
-			got, _ := json.Marshal(rehearsed)
-			want, _ := json.Marshal(real)
-			if !bytes.Equal(got, want) {
-				t.Errorf("the rehearsal gives\n%s\nand the study\n%s", got, want)
+			if !reflect.DeepEqual(rehearsed.Keys, real.Keys) || rehearsed.Dictionary != real.Dictionary {
+				t.Errorf("the rehearsal has\n%+v\n%s\nand the study\n%+v\n%s", rehearsed.Keys, rehearsed.Dictionary, real.Keys, real.Dictionary)
 			}
+			var tolerance float64
+			if real.Keys.Reveal != "" { // products of shares are rounded at random
+				tolerance = 1e-4
+			}
+			if len(real.Answers) == 0 || !slices.EqualFunc(rehearsed.Answers, real.Answers, func(a, b map[string]any) bool { return isNear(a, b, tolerance) }) {
+				t.Errorf("the rehearsal answers\n%v\nand the study\n%v", rehearsed.Answers, real.Answers)
+			}
+
 			isAnswered := func(answer map[string]any) bool { return answer["refused"] == nil }
 			if refused := slices.DeleteFunc(real.Answers, isAnswered); len(refused) != c.refused {
 				t.Errorf("the refused answers are %v, want %d", refused, c.refused)

@@ -62,7 +62,7 @@ func TestNoPatientOutlivesARehearsal(t *testing.T) {
 		"a split export":      {line: "demo tables/export.toml --ask 'lm(age ~ sex)'"},
 		"a sweep":             {line: "sim tables/all.csv --outcome died --exact --away 0 --runs 2"},
 		"separate processes":  {line: "testnet run process.toml"},
-		"a refused question":  {line: "demo " + three + "--ask 'table(age > 88, sex, died)'", code: exitFailed},
+		"a refused question":  {line: "demo " + three + "--ask 'lm(age ~ sex, subset = age == 88 & died == 1)'", code: exitFailed},
 		"a refusal by a node": {line: "demo " + three + "--outcome died --privacy 50", code: exitInput},
 		"Ctrl-C":              {line: endless, code: exitFailed, signal: syscall.SIGINT},
 		"a closed terminal":   {line: endless, code: exitFailed, signal: syscall.SIGHUP},

@@ -147,14 +147,11 @@ func (p *part) addNoise(state []byte, update protocol.Vector) error {
 		return p.hospital.AddNoise(study, state, update)
 	}
 
-	// A study that was started by hand can be restarted on another table. The noise depends on the table, so that equal answers
-	// cannot disclose that its patients are the same.
 	table, err := p.Sums.content()
 	if err != nil {
 		return err
 	}
-	purpose := protocol.Digest("consilium/noise of a table/1", study[:], []byte(table))
-	noise, err := p.hospital.DrawNoise(purpose, state, update)
+	noise, err := p.hospital.DrawNoise(NoisePurpose(study, table), state, update)
 	if err != nil {
 		return err
 	}
@@ -173,4 +170,10 @@ func (p *part) addNoise(state []byte, update protocol.Vector) error {
 		return err
 	}
 	return bill.PaySum(p.hospital.Home, p.dir(), noise, rho)
+}
+
+// NoisePurpose names the noise of [NoisyQuestions] on a table, given its [Sums.Content]. A study that was started by hand can be restarted
+// on another table, and equal answers must not disclose that its patients are the same.
+func NoisePurpose(study protocol.Hash, table string) protocol.Hash {
+	return protocol.Digest("consilium/noise of a table/1", study[:], []byte(table))
 }

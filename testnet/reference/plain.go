@@ -115,6 +115,13 @@ func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
 		return nil, err
 	}
 
+	var table string
+	if c.Sums != nil && c.Sums[p-1] != nil { // a helper has none
+		if table, err = c.Sums[p-1].Content(); err != nil {
+			return nil, err
+		}
+	}
+
 	// Under DP-SGD the hospital draws its sample and its noise from its identity and the round, which is repeated here.
 	if _, samples := work.(rounds.PrivateNetwork); samples {
 		// A first attempt demands more hospitals than Floor, so that its sum needs less noise. A repeated round demands only Floor.
@@ -122,19 +129,16 @@ func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
 		if !c.Repeats {
 			surplus = step.Surplus(c.Floor)
 		}
-
-		var table string
-		if c.Sums != nil && c.Sums[p-1] != nil { // a helper has none
-			if table, err = c.Sums[p-1].Content(); err != nil {
-				return nil, err
-			}
-		}
 		return rounds.SampledUpdate(work, c.identity(p), rounds.SamplePurpose(c.Study.Hash(), c.Number, table), state, surplus)
 	}
 
+	purpose := c.Study.Hash()
+	if _, asks := work.(rounds.NoisyQuestions); asks && table != "" {
+		purpose = rounds.NoisePurpose(purpose, table)
+	}
 	update, err := work.Update(state)
 	if err == nil && step.Noisy {
-		err = c.identity(p).AddNoise(c.Study.Hash(), state, update)
+		err = c.identity(p).AddNoise(purpose, state, update)
 	}
 	return update, err
 }
