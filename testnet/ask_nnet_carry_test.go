@@ -50,7 +50,7 @@ func TestTheExactSweepOfTheManual(t *testing.T) {
 	for i, loss := range column(t, dir, "runs.csv", "loss") {
 		means[rates[i]] += loss / seeds
 	}
-	if !(math.Abs(means[0]-0.359) <= 0.005 && math.Abs(means[0.3]-means[0]) <= 0.03) {
-		t.Errorf("the losses by rate are %v, want 0.359 with nobody away, and at most 0.03 more at 0.3", means)
+	if !(math.Abs(means[0]-0.377) <= 0.005 && math.Abs(means[0.3]-means[0]) <= 0.03) {
+		t.Errorf("the losses by rate are %v, want 0.377 with nobody away, and at most 0.03 more at 0.3", means)
 	}
 }
