@@ -53,8 +53,8 @@ func (r *questionsReader) findDictionary(s *scenario) (err error) {
 		if _, err = table.ReadDictionary(r.file.Path(r.Study.Dictionary)); err == nil { // which explains what is wrong with it
 			r.dictionary, err = os.ReadFile(r.file.Path(r.Study.Dictionary))
 		}
-	case r.savedByOther().Dictionary != "":
-		r.dictionary = []byte(r.savedByOther().Dictionary)
+	case r.Saved != nil && r.Saved.Dictionary != "": // a command may have drafted it otherwise than the next case does
+		r.dictionary = []byte(r.Saved.Dictionary)
 	default:
 		var drafted *cohort.Cohort
 		if drafted, _, err = cohort.Draft(r.ctx, files, r.asked()); err == nil {

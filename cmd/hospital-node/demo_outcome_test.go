@@ -138,7 +138,7 @@ func TestADemoOffersAnotherSeedAfterAPoorOptimum(t *testing.T) {
 	t.Parallel()
 
 	w := newWorkspace(t, "guide")
-	printed := w.run(exitOK, "demo aachen.csv chur.csv dresden.csv --outcome readmitted --exact --model mlp")
+	printed := w.run(exitOK, "demo aachen.csv chur.csv dresden.csv --outcome readmitted --exact --model mlp --seed 19")
 	line := regexp.MustCompile(`aachen alone is clearly better.*\n +hospital-node (.*)`).FindStringSubmatch(printed)
 	if line == nil {
 		t.Fatalf("want a line with another seed in:\n%s", printed)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -75,6 +76,21 @@ func TestASavedRunOfAReplacedMethodStillRuns(t *testing.T) {
 	const run = "sweep/runs/away-0-seed-1.toml"
 	w.write(run, strings.Replace(w.read(run), "revision = 5", "revision = 4", 1))
 	w.expect(w.run(exitOK, "sim "+run), "1 of 1", "the runs have revision = 5")
+}
+
+func TestASavedRunKeepsTheProposersDraft(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "guide")
+	for i, flags := range []string{"--exact --rounds 5", "--inputs age,sex"} {
+		out := fmt.Sprint("sweep", i)
+		w.run(exitOK, "sim "+threeTables+" --outcome readmitted --away 0 --runs 1 --out "+out+" "+flags)
+		w.run(exitOK, "sim "+out+"/runs/away-0-seed-1.toml --out again"+out)
+		if got, want := w.read("again"+out+"/rounds.csv"), w.read(out+"/rounds.csv"); got != want || want == "" {
+			t.Errorf("with %s, the saved run has the rounds\n%s\nwant\n%s", flags, got, want)
+		}
+	}
 }
 
 func TestAPrivateLineKeepsItsMethodBesideABarredHospitalAndNeverPaysTwice(t *testing.T) {
