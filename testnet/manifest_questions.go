@@ -11,6 +11,7 @@ import (
 	"slices"
 
 	"consilium/model/outcome"
+	"consilium/model/privacy"
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"
@@ -208,6 +209,10 @@ func (r *questionsReader) makeJobs(s *scenario) error {
 			files = append(files, source.File)
 		}
 		for _, reason := range job.Reasons(err) {
+			if spent, is := errors.AsType[*budget.SpentError](reason); is && !s.liftsRules { // its own advice is for a home that lasts
+				reason = fmt.Errorf("a hospital's privacy budget is epsilon = %.2f by default. Ask for a smaller epsilon, or add "+
+					"--lift-rules, which gives the largest budget", privacy.Epsilon(spent.Limit, budget.Delta))
+			}
 			if _, isMisfit := errors.AsType[*job.MisfitError](reason); !isMisfit && refusals[reason.Error()] == nil {
 				refusals[reason.Error()] = fmt.Errorf("%s would refuse this study: %w", source.Name, reason)
 			}
@@ -218,9 +223,7 @@ func (r *questionsReader) makeJobs(s *scenario) error {
 	for _, text := range slices.Sorted(maps.Keys(refusals)) {
 		err = errors.Join(err, refusals[text])
 	}
-	if _, isSpent := errors.AsType[*budget.SpentError](err); isSpent && !s.liftsRules {
-		return fmt.Errorf("%w\n--lift-rules gives the hospitals of a rehearsal the largest budget", err)
-	} else if err != nil {
+	if err != nil {
 		return err
 	}
 

@@ -194,9 +194,20 @@ func reportedSize(state State, i int) disclosure.Size {
 // Size returns the size of group i, corrected by the second sum if the group is doubtful or scattered.
 func (spec *Spec) Size(state State, i int) disclosure.Size {
 	s := reportedSize(state, i)
-	if at := slices.Index(spec.Doubtful(state), i); at >= 0 && state[KeyAny] != nil {
-		s = slices.Clone(s)
-		s[0] = max(s[0], state[KeyAny][at])
+
+	// Either list takes a pass over all groups, and every round asks for the size of each. So only a group that can be on one looks.
+	if s.Left() >= disclosure.FewestPatients {
+		if state[KeyAny] == nil || s.Hospitals() >= disclosure.FewestHospitals {
+			return s
+		}
+		if at := slices.Index(spec.Doubtful(state), i); at >= 0 {
+			s = slices.Clone(s)
+			s[0] = max(s[0], state[KeyAny][at])
+		}
+		return s
+	}
+	if state[KeyScattered] == nil {
+		return s
 	}
 
 	for at, x := range spec.Scattered(state) {
