@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -38,14 +39,14 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 	w := newWorkspace(t, "guide")
 	w.write("new.csv", w.read("dresden.csv"))
 	const demo = "demo " + threeTables + " --outcome readmitted --exact --rounds 8"
-	const method = "a study always holds back"
+	const method = "Each hospital holds back"
 
 	// The table is computed in the clear, and the line from the nodes' sums.
 	printed := w.run(exitOK, demo)
 	line := figuresAfter(t, printed, `Result: accuracy ([\d.]+), AUC ([\d.]+)`)
 	joint := figuresAfter(t, printed, `chur alone.*\n +all together +[\d,]+ +(\S+) +(\S+)`)
 	alone := figuresAfter(t, printed, `bern alone +[\d,]+ +(\S+) +(\S+)`)
-	if !(math.Abs(line[0]-joint[0]) <= 0.006 && math.Abs(line[1]-joint[1]) <= 0.015) || alone[1] == joint[1] {
+	if !(math.Abs(line[0]-joint[0]) <= 0.006 && math.Abs(line[1]-joint[1]) <= 0.015) || slices.Equal(alone, joint) {
 		t.Errorf("the line has %v, all together %v, and Bern alone %v", line, joint, alone)
 	}
 	for _, unwanted := range []string{method, "Warning", "network"} {
@@ -144,7 +145,7 @@ func TestADemoOffersAnotherSeedAfterAPoorOptimum(t *testing.T) {
 		t.Fatalf("want a line with another seed in:\n%s", printed)
 	}
 
-	const auc = `Result: .* AUC ([\d.]+)`
+	const auc = `: accuracy .* AUC ([\d.]+)`
 	if before, after := figuresAfter(t, printed, auc), figuresAfter(t, w.run(exitOK, line[1]), auc); !(after[0] > before[0]) {
 		t.Errorf("the AUC goes from %v to %v", before, after)
 	}
