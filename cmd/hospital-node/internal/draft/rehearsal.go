@@ -35,12 +35,16 @@ func Rehearse(ctx context.Context, r Request, t Tables) (f *Folder, err error) {
 	} else {
 		f, err = t.ofFiles(ctx, &r)
 	}
-	if err == nil {
-		err = f.Write(r)
-	}
 	if err != nil {
-		f.Remove()
 		return nil, cli.BadInput(err)
+	}
+
+	if err := f.Write(r); err != nil {
+		f.Remove()
+		for _, remark := range f.Remarks { // the mistake may follow from what was decided for the person
+			err = fmt.Errorf("%w\n%s", err, remark)
+		}
+		return nil, err
 	}
 	return f, nil
 }
