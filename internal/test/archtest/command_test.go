@@ -15,8 +15,8 @@ import (
 	"consilium/internal/test/require"
 )
 
-// commandParts are the packages below cmd/hospital-node/internal that define commands. Each imports only those before it.
-var commandParts = []string{"cli", "membercmd", "datacmd", "nodecmd", "modelcmd", "programcmd", "studycmd"}
+// commandParts are the packages below cmd/hospital-node/internal that define commands, or serve them alone. Each imports only those before it.
+var commandParts = []string{"cli", "membercmd", "datacmd", "nodecmd", "modelcmd", "programcmd", "studycmd", "draft"}
 
 // rankOf returns the index in commandParts of the package in dir, their number for package main, and otherwise -1.
 func rankOf(dir string) int {
