@@ -98,7 +98,7 @@ func TestLife(t *testing.T) {
 		tables = append(tables, filepath.Join(folder, name+".csv"))
 	}
 	write(t, folder, files)
-	f := start(t, tables...)
+	f := start(t, append(tables, "--lift-rules")...) // its two questions differ by a few patients
 	propose := func(file string) (string, error) {
 		return f.run("study", "propose", filepath.Join(folder, file), "--exact", "--home", f.home("aachen"), "--as", "Dr. Erika Muster")
 	}
