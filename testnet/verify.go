@@ -177,7 +177,7 @@ func (r *roundRecord) difference(plain protocol.Vector) (largest int64) {
 func (s *scenario) plain() reference.Plain {
 	work := func(p protocol.Party) rounds.Work { return s.workload.work(p, nil) }
 	return reference.Plain{Study: s.study, Names: s.names(), Identities: s.identities, Work: work,
-		Sums: convert(s.jobs, func(j *job.Job) *rounds.Sums { return j.Sums }), Floor: max(s.t.SmallestSet(), s.study.SmallestSet)}
+		Sums: convert(s.jobs, func(j *job.Job) *rounds.Sums { return j.Sums }), Floor: max(s.t.SmallestSet(), s.study.MinMembers(s.t))}
 }
 
 func abs(x int64) int64 { return max(x, -x) }

@@ -70,33 +70,38 @@ func TestLocalFiguresStandBesideTheFirstOneAndReachNoOutlet(t *testing.T) {
 	figuresAfter(t, w.run(exitOK, "study results --home testnet/chur "+name), `AUC .*\nOnly for this hospital.*\n  Glucose is typically ([\d.]+) here`)
 	w.expect(w.run(exitOK, "study results --json --home testnet/chur "+name), `"comparison"`, "Chur's patients alone")
 
-	outlets := map[string]string{"index.html": w.read("testnet/chur/results/*/index.html")}
-	for _, command := range []string{"results", "watch", "list"} {
-		for _, isJSON := range []bool{false, true} {
-			var printed strings.Builder
-			remote := studycmd.New(&cli.App{Stdout: &printed, Stderr: &printed, Remote: true, JSON: isJSON}, &cobra.Command{})
-			remote.SetArgs([]string{command, "--home", filepath.Join(w.dir, "testnet/chur"), name})
-			require.NoError(t, remote.ExecuteContext(t.Context()))
-			outlets[fmt.Sprint(command, " over ssh, JSON: ", isJSON)] = printed.String()
-		}
-	}
-
-	w.run(exitOK, "model export --home testnet/chur --out model.json --study "+name)
-	outlets["model export"] = w.read("model.json")
-	w.run(exitOK, "record export --home testnet/chur --out record.zip "+name)
-	archive, err := zip.OpenReader(filepath.Join(w.dir, "record.zip"))
-	require.NoError(t, err)
-	defer archive.Close()
-	for _, file := range archive.File {
-		text, err := fs.ReadFile(archive, file.Name)
-		require.NoError(t, err)
-		outlets["record export: "+file.Name] = string(text)
-	}
-
 	local := regexp.MustCompile(`typically|local_fit|"comparison"|"alone":\s*[{\d]|Chur(&#39;s|'s)?( patients)? alone|[Aa]t Chur\b`)
-	for outlet, text := range outlets {
+	for outlet, text := range w.outletsOf("testnet/chur", name) {
 		if found := local.FindString(text); text == "" || found != "" {
 			t.Errorf("%s is empty, or has %q:\n%s", outlet, found, text)
 		}
 	}
+}
+
+// outletsOf returns all that a home hands out about a study, by the way in which it leaves.
+func (w *workspace) outletsOf(home, name string) map[string]string {
+	outlets := map[string]string{"index.html": w.read(home + "/results/*/index.html")}
+	for _, command := range []string{"results", "watch", "list"} {
+		for _, isJSON := range []bool{false, true} {
+			var printed strings.Builder
+			remote := studycmd.New(&cli.App{Stdout: &printed, Stderr: &printed, Remote: true, JSON: isJSON}, &cobra.Command{})
+			remote.SetArgs([]string{command, "--home", filepath.Join(w.dir, home), name})
+			require.NoError(w.t, remote.ExecuteContext(w.t.Context()))
+			outlets[fmt.Sprint(command, " over ssh, JSON: ", isJSON)] = printed.String()
+		}
+	}
+
+	w.run(exitOK, "model export --home "+home+" --out model.json --study "+name)
+	outlets["model export"] = w.read("model.json")
+	w.run(exitOK, "record export --home "+home+" --out record.zip "+name)
+	archive, err := zip.OpenReader(filepath.Join(w.dir, "record.zip"))
+	require.NoError(w.t, err)
+	defer archive.Close()
+	for _, file := range archive.File {
+		text, err := fs.ReadFile(archive, file.Name)
+		require.NoError(w.t, err)
+		outlets["record export: "+file.Name] = string(text)
+	}
+
+	return outlets
 }

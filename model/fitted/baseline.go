@@ -88,6 +88,12 @@ func (m *Model) Risk(t *table.Table, time float64) ([]float64, error) {
 	return m.risks(t, hazard), nil
 }
 
+// Cumulative returns the cumulative hazard at a time, which must not be after the last of Times.
+func (b *Baseline) Cumulative(time float64) float64 {
+	_, hazard, _ := b.at(time)
+	return hazard
+}
+
 func (b *Baseline) covers(time float64) bool {
 	return b != nil && time >= 0 && time <= b.Times[len(b.Times)-1]
 }

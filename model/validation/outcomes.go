@@ -21,12 +21,18 @@ import (
 // A model's file has neither the range of its outcome, nor its other level, nor its codes for a missing value. So this file reads an
 // outcome only where the cells leave no doubt. Stray cells are left out, and counted.
 
-var errAbsent = errors.New("the file has no outcomes")
+var (
+	errAbsent    = errors.New("the file has no outcomes")
+	errOtherRows = errors.New("its column changes which rows are read as patients")
+)
 
 // OutcomeOf returns the left side of an nnet's formula, without I() or factor() around it.
 func OutcomeOf(m *fitted.Model) formula.Expr {
 	call, _ := nnetcall.Read(m.Question)
-	e := call.Outcome
+	return unwrap(call.Outcome)
+}
+
+func unwrap(e formula.Expr) formula.Expr {
 	for e.Kind == formula.Call && len(e.Args) > 0 && slices.Contains([]string{"I", "factor", "as.factor", "ordered", "as.ordered"}, e.Text) {
 		e = e.Args[0]
 	}
@@ -40,21 +46,41 @@ func IsTrue(level string) bool { return level == "TRUE" || level == formula.Trut
 type outcomes struct {
 	values          []float64
 	event, nonEvent string // empty for a number
-	repeats         bool   // a patient has several rows
 	stray           int    // rows whose cell is no value of the outcome
+
+	read  *table.Table // which says what rows belong to one patient
+	times []float64    // of a survival outcome, and otherwise nil
 }
 
-// file is a table of new patients for a model.
+// file is a table of new patients for a model, from which one outcome is read.
 type file struct {
+	outcome  formula.Expr
+	unit     string
+	isBinary bool
+
 	model   *fitted.Model
 	layout  *table.Layout
 	unused  []string // the headers that the model does not read
 	mapping table.Mapping
 }
 
+// findAndRead returns the outcomes, and the headers of their columns if these differ from their names.
+func (f file) findAndRead() (found outcomes, headers []string, err error) {
+	known := &table.Dictionary{Variables: slices.Clone(f.model.Dictionary.Variables)}
+	for _, name := range f.outcome.Names() {
+		known.Variables = append(known.Variables, table.Variable{Name: name})
+	}
+	f.mapping = *f.mapping.KeyedBy(known)
+
+	if headers, err = f.findColumns(); err == nil {
+		found, err = f.readOutcomes()
+	}
+	return found, headers, err
+}
+
 func (f file) readOutcomes() (outcomes, error) {
-	e := OutcomeOf(f.model)
-	if f.model.Scale == fitted.Probability && e.Kind == formula.Name {
+	e := f.outcome
+	if f.isBinary && e.Kind == formula.Name {
 		return f.readClasses(e.Text, cmp.Or(f.model.Outcome.Level, "1"), true)
 	}
 
@@ -71,9 +97,9 @@ func (f *file) findColumns() (headers []string, err error) {
 	mapped := map[string]string{}
 	maps.Copy(mapped, f.mapping.Column)
 	f.mapping.Column = mapped
-	for _, name := range OutcomeOf(f.model).Names() {
+	for _, name := range f.outcome.Names() {
 		pair := func(name string) table.HeadingMatch {
-			return table.PairHeadings([]table.SoughtVariable{{Name: name, Unit: f.model.Outcome.Unit}}, f.unused, table.OtherUnit)[0]
+			return table.PairHeadings([]table.SoughtVariable{{Name: name, Unit: f.unit}}, f.unused, table.OtherUnit)[0]
 		}
 		match := pair(name)
 		twin := pair(table.WithoutTwinNumber(name))
@@ -130,7 +156,7 @@ func (f file) readClasses(name, level string, isEvent bool) (outcomes, error) {
 		others = []string{opposites[level]}
 	case err != nil:
 		return outcomes{}, err
-	case len(others) > 0 && level == "1" && canonical(others[0]) == "2" && OutcomeOf(f.model).Kind == formula.Name:
+	case len(others) > 0 && level == "1" && canonical(others[0]) == "2" && f.outcome.Kind == formula.Name:
 		return outcomes{}, errors.New("its column is coded 1 and 2, where the model's event 1 may mean none; recode it in a table.toml")
 	case len(others) == 0:
 		others = []string{"not " + level}
@@ -153,7 +179,7 @@ func (f file) readClasses(name, level string, isEvent bool) (outcomes, error) {
 		return outcomes{}, fmt.Errorf("its column has a third value in %s, and the model does not say what that means; recode it in a "+
 			"table.toml", words.Count(stray, "row"))
 	}
-	return outcomes{values, levels[1], levels[0], t.CountPatients(nil) < t.Rows, stray}, nil
+	return outcomes{values: values, event: levels[1], nonEvent: levels[0], stray: stray, read: t}, nil
 }
 
 // findOtherValues returns the values of a column after table.toml's recoding, apart from one level and the missing ones. The
@@ -210,7 +236,7 @@ func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 	stray := 0
 	columns := map[string]formula.Column{}
 	for _, name := range e.Names() {
-		if t, err = f.read(table.Variable{Name: name, Unit: f.model.Outcome.Unit, Range: table.NoRange}); err != nil {
+		if t, err = f.read(table.Variable{Name: name, Unit: f.unit, Range: table.NoRange}); err != nil {
 			return found, err
 		}
 		if err := checkNumbers(name, t.Columns[name]); err != nil {
@@ -223,14 +249,13 @@ func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 		return found, errAbsent
 	}
 
-	isBinary := f.model.Scale == fitted.Probability
 	c, err := e.Evaluate(t.Rows, columns)
-	if err != nil || isBinary != (c.Levels != nil) || isBinary && !IsTrue(f.model.Outcome.Level) {
+	if err != nil || f.isBinary != (c.Levels != nil) || f.isBinary && !IsTrue(f.model.Outcome.Level) {
 		return found, errors.New("it cannot be computed without the study's dictionary")
 	}
 
-	found = outcomes{values: c.Values, repeats: t.CountPatients(nil) < t.Rows, stray: stray}
-	if isBinary {
+	found = outcomes{values: c.Values, stray: stray, read: t}
+	if f.isBinary {
 		found.event = strings.TrimSuffix(strings.TrimPrefix(e.String(), "("), ")")
 		found.nonEvent = "not " + e.String()
 	}

@@ -1,12 +1,11 @@
-// Package validation scores an nnet's predictions against the outcomes in the same file, as a hospital does to validate a model on new
-// patients.
+// Package validation scores the predictions of an nnet or a coxph against the outcomes in the same file, as a hospital does to validate
+// a model on new patients.
 package validation
 
 import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis/result"
@@ -22,22 +21,28 @@ type Score struct {
 	Reason  string `json:"reason,omitempty"` // why there are no figures
 	Rows    int    `json:"rows,omitempty"`   // with both an outcome and a prediction
 	Stray   int    `json:"stray,omitempty"`  // rows that are left out, since their cell is no value of the outcome
+	*Calibration
 	*Binary
+	*Survival
 	*Numeric
 	Caution string `json:"caution,omitempty"`
 
 	headers []string // of its columns, if they differ from its names
 }
 
-// Binary has the discrimination and the calibration of predicted risks.
-type Binary struct {
+// Calibration says whether the risks of a binary or a survival outcome are right.
+type Calibration struct {
 	Event    string        `json:"event"` // the value that counts as the event
 	NonEvent string        `json:"non_event"`
-	AUC      float64       `json:"auc"`
-	Interval []float64     `json:"auc.conf.int,omitempty"` // at 95 %; nil if a patient has several rows
 	Observed int           `json:"observed"`
-	Expected float64       `json:"expected"`
+	Expected float64       `json:"expected,omitzero"` // 0 for a survival model without a baseline hazard
 	Slope    result.Number `json:"calibration_slope"` // NaN if the risks are all equal, or separate the outcomes
+}
+
+// Binary has the discrimination of predicted risks.
+type Binary struct {
+	AUC      float64   `json:"auc"`
+	Interval []float64 `json:"auc.conf.int,omitempty"` // at 95 %; nil if a patient has several rows
 }
 
 // Numeric has the errors of predicted numbers.
@@ -47,29 +52,44 @@ type Numeric struct {
 	RSquared result.Number `json:"r.squared"` // against the mean of these rows; not finite if they are all equal
 }
 
-// Of scores the predictions for the rows of a file, whose columns in unused the model has not read. It returns nil if the file has no
-// outcomes, or if the model is no nnet of a binary or numeric outcome.
-func Of(m *fitted.Model, layout *table.Layout, unused []string, mapping table.Mapping, predictions []float64) *Score {
-	if m.Network == nil || m.Scale != fitted.Probability && m.Scale != fitted.Value {
+// Covers reports whether a model can be scored: an nnet of a binary, numeric or survival outcome, or a coxph.
+func Covers(m *fitted.Model) bool {
+	if m.Scale == fitted.Hazard {
+		return survivalFormula(m) != nil
+	}
+	return m.Network != nil && (m.Scale == fitted.Probability || m.Scale == fitted.Value)
+}
+
+// NameOutcome returns the outcome of a model that [Covers] accepts, such as died or Surv(days, died).
+func NameOutcome(m *fitted.Model) string {
+	if m.Scale == fitted.Hazard {
+		return describeSurv(survivalFormula(m).Args[0])
+	}
+	return m.Outcome.Variable
+}
+
+// Of scores the results of [fitted.Model.Predict] for the rows of a file, whose columns in unused the model has not read. With a time, it
+// also scores a survival model's risks up to then. It returns nil if the file has no outcomes, or unless it [Covers] the model.
+func Of(m *fitted.Model, layout *table.Layout, unused []string, mapping table.Mapping, predictions []float64, time *float64) *Score {
+	if !Covers(m) {
 		return nil
 	}
 
-	known := &table.Dictionary{Variables: slices.Clone(m.Dictionary.Variables)}
-	for _, name := range OutcomeOf(m).Names() {
-		known.Variables = append(known.Variables, table.Variable{Name: name})
+	f := file{outcome: OutcomeOf(m), unit: m.Outcome.Unit, isBinary: m.Scale != fitted.Value, model: m, layout: layout, unused: unused,
+		mapping: mapping}
+	s := &Score{Outcome: NameOutcome(m)}
+	read := f.findAndRead
+	if m.Scale == fitted.Hazard {
+		read = f.readSurvival
 	}
-	f := file{m, layout, unused, *mapping.KeyedBy(known)}
-	var found outcomes
-	headers, err := f.findColumns()
-	if err == nil {
-		found, err = f.readOutcomes()
-	}
+
+	found, headers, err := read()
 	if errors.Is(err, errAbsent) {
 		return nil
 	}
-	s := &Score{Outcome: m.Outcome.Variable, headers: headers}
+	s.headers = headers
 	if err == nil {
-		err = s.compute(found, predictions, m.Outcome)
+		err = s.compute(found, predictions, m, time)
 	}
 	if err != nil {
 		s.Reason = err.Error()
@@ -77,37 +97,59 @@ func Of(m *fitted.Model, layout *table.Layout, unused []string, mapping table.Ma
 	return s
 }
 
-func (s *Score) compute(found outcomes, predictions []float64, event fitted.Outcome) error {
+func (s *Score) compute(found outcomes, predictions []float64, m *fitted.Model, time *float64) error {
 	if len(found.values) != len(predictions) {
-		return errors.New("its column changes which rows are read as patients")
+		return errOtherRows
 	}
 
-	observed, predicted := found.values[:0], make([]float64, 0, len(predictions))
+	countPatients := func(y float64) int {
+		return found.read.CountPatients(func(row int) bool { return found.values[row] == y && !math.IsNaN(predictions[row]) })
+	}
+	with, without := countPatients(1), countPatients(0)
+	repeats := found.read.CountPatients(nil) < found.read.Rows
+
+	observed, times, predicted := found.values[:0], found.times[:0], make([]float64, 0, len(predictions))
 	for row, y := range found.values {
-		if !math.IsNaN(y + predictions[row]) {
-			observed = append(observed, y)
-			predicted = append(predicted, predictions[row])
+		if math.IsNaN(y + predictions[row]) {
+			continue
+		}
+		observed = append(observed, y)
+		predicted = append(predicted, predictions[row])
+		if found.times != nil {
+			times = append(times, found.times[row])
 		}
 	}
 
 	// The minimum also keeps a text that describes a single patient from being named as a class.
-	switch events := int(sum(observed)); {
+	switch {
 	case len(observed) < result.MinCount:
 		return fmt.Errorf("fewer than %d rows have both an outcome and a prediction", result.MinCount)
 	case found.event == "":
 		s.Numeric = measureErrors(observed, predicted)
-	case events == 0:
-		return fmt.Errorf("no row has the event (%s); if the file spells it otherwise, recode it in a table.toml", event)
-	case min(events, len(observed)-events) < result.MinCount:
-		return fmt.Errorf("it needs %d rows with the event, and as many without", result.MinCount)
+	case with == 0:
+		return fmt.Errorf("no row has the event (%s); if the file spells it otherwise, recode it in a table.toml", m.Outcome)
+	case min(with, without) < result.MinCount:
+		return fmt.Errorf("it needs %d patients with the event, and as many without", result.MinCount)
+	case times != nil:
+		calibration, survival := newCohort(times, observed, predicted).score(m.Baseline, time)
+		if math.IsNaN(survival.Concordance) {
+			return errors.New("no patient was followed beyond another's event")
+		}
+		if s.Calibration, s.Survival = calibration, survival; repeats {
+			s.ConcordanceInterval = nil
+		}
 	default:
-		s.Binary = &Binary{Event: found.event, NonEvent: found.nonEvent, Observed: events, Expected: sum(predicted)}
+		s.Calibration = &Calibration{Observed: int(sum(observed)), Expected: sum(predicted)}
 		s.Slope = result.Number(calibrationSlope(observed, predicted))
-		if s.AUC, s.Interval = deLong(observed, predicted); found.repeats {
+		s.Binary = &Binary{}
+		if s.AUC, s.Interval = deLong(observed, predicted); repeats {
 			s.Interval = nil
 		}
 	}
 
+	if s.Calibration != nil {
+		s.Event, s.NonEvent = found.event, found.nonEvent
+	}
 	s.Rows = len(observed)
 	s.Stray = found.stray
 	s.Caution = caution
@@ -132,13 +174,23 @@ func (s *Score) Text() string {
 		return fmt.Sprintf("%s: root mean squared error %s, R² %s.\n%s", head, words.Significant(float64(s.RMSE), 3), twoDecimals(s.RSquared), s.Caution)
 	}
 
-	interval := "no interval, since some patients have several rows"
-	if s.Interval != nil {
-		interval = fmt.Sprintf("95 %% interval %.2f to %.2f", s.Interval[0], s.Interval[1])
+	head += fmt.Sprintf(", where %q counts as the event and %q as none:", s.Event, s.NonEvent)
+	events := words.Count(s.Observed, "event") + " observed"
+	if s.Expected > 0 {
+		events += fmt.Sprintf(" and %.1f expected", s.Expected)
 	}
-	return fmt.Sprintf("%s, where %q counts as the event and %q as none:\nAUC %.2f (%s), %s observed and %.1f expected, calibration slope %s%s.\n%s",
-		head, s.Event, s.NonEvent, s.AUC, interval, words.Count(s.Observed, "event"), s.Expected, twoDecimals(s.Slope),
-		explainSlope(float64(s.Slope)), s.Caution)
+	slope := "calibration slope " + twoDecimals(s.Slope) + explainSlope(float64(s.Slope))
+	if s.Survival != nil {
+		return fmt.Sprintf("%s\n%s\n%s", head, s.describe(events, slope), s.Caution)
+	}
+	return fmt.Sprintf("%s\nAUC %.2f (%s), %s, %s.\n%s", head, s.AUC, describeInterval(s.Interval), events, slope, s.Caution)
+}
+
+func describeInterval(interval []float64) string {
+	if interval == nil {
+		return "no interval, since some patients have several rows"
+	}
+	return fmt.Sprintf("95 %% interval %.2f to %.2f", interval[0], interval[1])
 }
 
 // explainSlope says what a calibration slope means if it is far from 1, and returns "" otherwise.

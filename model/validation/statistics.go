@@ -38,8 +38,6 @@ func measureErrors(observed, predicted []float64) *Numeric {
 
 // deLong returns the AUC with DeLong's 95 % confidence interval. Both classes need two rows.
 func deLong(events, risks []float64) (auc float64, interval []float64) {
-	const z = 1.959963984540054
-
 	var cases, controls []float64
 	for i, risk := range risks {
 		if events[i] == 1 {
@@ -53,8 +51,13 @@ func deLong(events, risks []float64) (auc float64, interval []float64) {
 
 	auc, ofCases := meanPlacement(cases, controls)
 	_, ofControls := meanPlacement(controls, cases)
-	margin := z * math.Sqrt(ofCases+ofControls)
-	return auc, []float64{max(0, auc-margin), min(1, auc+margin)}
+	return auc, intervalOf(auc, math.Sqrt(ofCases+ofControls))
+}
+
+// intervalOf returns the 95 % confidence interval of a share.
+func intervalOf(share, stdError float64) []float64 {
+	const z = 1.959963984540054
+	return []float64{max(0, share-z*stdError), min(1, share+z*stdError)}
 }
 
 // meanPlacement returns the mean share of the sorted others that lie below a risk, with the variance of that mean. Ties count half.

@@ -358,5 +358,6 @@ func (p Place) Write(folder string, s *study.Study, state []byte) error {
 		return err
 	}
 	p.writeLocalFit(folder, s, state)
+	defer p.writeValidation(folder, s) // it reads the models that are written below
 	return kindOf(s).write(p, folder, s, state)
 }

@@ -15,6 +15,7 @@ import (
 	"consilium/model/localfit"
 	"consilium/model/outofrange"
 	"consilium/model/report"
+	"consilium/model/validation"
 	"consilium/node/driver/attendance"
 	"consilium/node/results/resultdir"
 	"consilium/node/study"
@@ -30,7 +31,7 @@ type resultsView struct {
 	Finished, Hospitals, Contact string
 	About                        string // where the study can be read
 	OutOfRange, LocalFit         []string
-	Waited                       []string
+	Validation, Waited           []string
 	Files                        []fileView
 }
 
@@ -78,6 +79,9 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 		return err
 	}
 	if v.LocalFit, err = localfit.Read(f.Path); err != nil {
+		return err
+	}
+	if v.Validation, err = validation.Read(f.Path); err != nil {
 		return err
 	}
 

@@ -50,6 +50,7 @@ var files = []File{
 	{Name: "predictions.json", Audience: Hospital, Title: "Predictions", What: "One for each of your test patients"},
 	{Name: "out-of-range.txt", Audience: Hospital, Title: "Values out of range", What: "How many of yours the study could not use"},
 	{Name: "local-fit.txt", Audience: Hospital, Title: "Fit of the model here", What: "Where your patients differ from it"},
+	{Name: "validation.txt", Audience: Hospital, Title: "Validation here", What: "The model's figures on your patients"},
 
 	{Name: "model.safetensors", numbered: true, Audience: Readers, Title: "Model", What: "The result, as safetensors"},
 	{Name: "other.safetensors", numbered: true, Audience: Readers, Title: "Other model", What: "A second choice, after a dropout"},

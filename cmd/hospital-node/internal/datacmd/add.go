@@ -16,6 +16,7 @@ import (
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/budget"
+	"consilium/node/job"
 	"consilium/node/study/catalogue"
 	"consilium/node/tables"
 	"consilium/node/tables/mappings"
@@ -165,6 +166,7 @@ func addData(ctx context.Context, a *cli.App, f *dataAddFlags) (*dataAddReport, 
 			"`hospital-node data describe FILE --study NAME --home %s` drafts how to read the table.", err, words.Shell(home))
 	}
 
+	RenewValidations(ctx, a, home)
 	if !r.New && r.Table == last.Hash {
 		a.Progressf("Nothing has changed: studies read the table of %s.", r.Cut.Format("2 January 2006"))
 		return r, nil
@@ -180,6 +182,17 @@ func addData(ctx context.Context, a *cli.App, f *dataAddFlags) (*dataAddReport, 
 		}
 	}
 	return r, nil
+}
+
+// RenewValidations scores the models that a member has helped to train on the table that it has just imported.
+func RenewValidations(ctx context.Context, a *cli.App, home string) {
+	renewed, err := job.RenewValidations(ctx, home)
+	if err != nil {
+		a.Warnf("A model that this member has helped to train could not be validated on this table: %v", err)
+	}
+	for _, folder := range renewed {
+		a.Progressf("The validation in results/%s now uses this table: `hospital-node study results` prints it.", folder)
+	}
 }
 
 // printCohort says who has a new budget. c is nil without --new-patients.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"iter"
 	"math"
 	"os"
 	"runtime"
@@ -64,7 +63,7 @@ type predictReport struct {
 	ReplacedInputs [][]string `json:"replaced_inputs,omitempty"`
 	Filled         [][]string `json:"filled,omitempty"`
 
-	Score *validation.Score `json:"score,omitempty"` // of a network, if the file has its outcome
+	Score *validation.Score `json:"score,omitempty"` // of an nnet or a coxph, if the file has its outcome
 }
 
 // NewPredict returns the command `predict`.
@@ -81,7 +80,7 @@ func NewPredict(a *cli.App) *cobra.Command {
 			"unknown level or a text such as >10 gets no prediction, and is counted. The same holds for a missing\n" +
 			"value, unless the model was trained to accept those. A model of --outcome replaces and fills such\n" +
 			"values instead, and names their inputs in further columns. Nothing leaves this machine.\n" +
-			"If FILE also has the binary or numeric outcome of an nnet, the predictions are scored against it.\n" +
+			"If FILE also has the outcome of an nnet or a coxph, the predictions are scored against it.\n" +
 			"With - as FILE, the rows come from standard input, under the dictionary's names unless --mapping is given.",
 		Example: "  hospital-node predict --home north --study readmission-30d new.csv --out scored.csv\n" +
 			"  hospital-node predict --model readmission.json new.csv\n" +
@@ -151,7 +150,7 @@ func predictByFile(ctx context.Context, a *cli.App, f *predictFlags) (*predictRe
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}
-	mapping, data, err := f.load(ctx, a, m.Dictionary, neededVariables(m))
+	mapping, data, err := f.load(ctx, a, m.Dictionary, validation.NeededVariables(m))
 	if err != nil {
 		return nil, cli.BadInput(err)
 	}
@@ -188,12 +187,17 @@ func predictByFile(ctx context.Context, a *cli.App, f *predictFlags) (*predictRe
 		return nil, err
 	}
 
+	if f.time != nil { // the score needs the hazard ratios, and not the risks
+		values = validation.Predict(m, patients.Table)
+		patients.withhold([]table.NewColumn{{Values: values}}, outside)
+	}
+
 	// The scoring comes last, so that it can have the memory of the inputs.
 	layout, unused := patients.layout, patients.report.Unused
 	if len(data) > largeFile {
 		runtime.GC()
 	}
-	if r.Score = validation.Of(m, layout, unused, *mapping, values); r.Score != nil {
+	if r.Score = validation.Of(m, layout, unused, *mapping, values, f.time); r.Score != nil {
 		a.Progressf("%s", r.Score.Text())
 	}
 	return r, ctx.Err()
@@ -220,7 +224,7 @@ func (r *predictReport) apply(ctx context.Context, m *fitted.Model, t *table.Tab
 	}
 
 	var columns []table.NewColumn
-	for first, batch := range batchesFor(m, t) {
+	for first, batch := range validation.Batches(m, t) {
 		p := trainer.Predictions{Classes: r.Levels, Probabilities: make([][]float64, len(r.Levels))}
 		var bounds []table.NewColumn
 		var err error
@@ -258,33 +262,6 @@ func (r *predictReport) apply(ctx context.Context, m *fitted.Model, t *table.Tab
 		}
 	}
 	return columns, nil
-}
-
-// batchesFor yields the parts of a table with their first rows, and at least one. A model holds all its columns and units for each row
-// that it is given, so a wider model gets fewer rows.
-func batchesFor(m *fitted.Model, t *table.Table) iter.Seq2[int, *table.Table] {
-	const valuesPerBatch = 1 << 16
-
-	width := 1 + len(m.Coefficients)
-	if n := m.Network; n != nil {
-		width += len(n.Columns) + len(n.Levels)
-		for _, units := range n.Hidden {
-			width += units
-		}
-	}
-	size := max(16, valuesPerBatch/width)
-
-	return func(yield func(int, *table.Table) bool) {
-		for first := 0; first == 0 || first < t.Rows; first += size {
-			batch := &table.Table{Dictionary: t.Dictionary, Rows: min(size, t.Rows-first), Columns: map[string][]float64{}}
-			for name, column := range t.Columns {
-				batch.Columns[name] = column[first : first+batch.Rows]
-			}
-			if !yield(first, batch) {
-				return
-			}
-		}
-	}
 }
 
 // warnOfOtherScales names a network's inputs that lie far from its centres. It does not replace [newPatients.describeLargerUnits], since

@@ -10,8 +10,8 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
-	"consilium/model/formula"
 	"consilium/model/table"
+	"consilium/model/validation"
 )
 
 // newPatients is the table that predict scores. It decides which rows may have a prediction, and explains those that have none.
@@ -28,15 +28,6 @@ type newPatients struct {
 	unaffected  map[int]bool      // by row: see findUnaffected
 	replaced    map[string][]bool // by input and row, for those with a mark; nil unless the model is tolerant
 	anyReplaced []bool            // by row
-}
-
-// neededVariables returns a model's inputs, and the variables of its population. A simplified network may keep one only for that.
-func neededVariables(m *fitted.Model) []string {
-	population, err := formula.Parse(m.Population)
-	if err != nil { // there is none
-		return m.Variables()
-	}
-	return slices.Concat(m.Variables(), population.Names())
 }
 
 // readNewPatients reads a file for a model with some inputs. The caller checks [newPatients.undecided].
@@ -58,14 +49,8 @@ func readNewPatients(ctx context.Context, data []byte, m table.Mapping, d *table
 
 // readPatientsFor reads a file as a model's training has read its tables.
 func readPatientsFor(ctx context.Context, model *fitted.Model, data []byte, m table.Mapping, clip bool) (*newPatients, error) {
-	isTolerant := model.Network != nil && model.Network.Tolerant
-	if isTolerant {
-		population, _ := formula.Parse(model.Population) // without one, it has no names
-		m.Options.Tolerance = &table.Tolerance{
-			Selecting: population.Names(), Codes: model.Network.MissingCodes(), Predicts: true, OpenLevels: model.Network.OpenLevels,
-		}
-	}
-	p, err := readNewPatients(ctx, data, m, model.Dictionary, neededVariables(model), clip)
+	m.Options.Tolerance = validation.ToleranceOf(model)
+	p, err := readNewPatients(ctx, data, m, model.Dictionary, validation.NeededVariables(model), clip)
 	if err != nil {
 		return nil, err
 	}
@@ -73,17 +58,15 @@ func readPatientsFor(ctx context.Context, model *fitted.Model, data []byte, m ta
 	p.direct = model.Variables()
 	p.isFitted = true
 	p.fillsGaps = model.Network != nil && model.Network.Missing != ""
-	if isTolerant || model.Network != nil && model.Network.Cutoff > 0 {
+	if n := model.Network; n != nil && (n.Tolerant || n.Cutoff > 0) {
 		p.markReplaced(model)
 	}
 	return p, p.undecided()
 }
 
-// undecided returns the decisions that the file needs before it is scored, or nil. Only the coding of an input matters.
+// undecided returns the decisions that the file needs before it is scored, or nil.
 func (p *newPatients) undecided() error {
-	p.report.Findings = slices.DeleteFunc(p.report.Findings, func(f table.Finding) bool {
-		return f.IsCoding && !slices.ContainsFunc(p.inputs, func(v table.Variable) bool { return v.Name == f.Variable })
-	})
+	validation.DropOtherCodings(p.report, p.inputs)
 	if slices.ContainsFunc(p.report.Findings, func(f table.Finding) bool { return f.IsCoding }) {
 		return fmt.Errorf("%w\nRecode the rows, or write that line into codes.toml and give --mapping codes.toml. If a mapping "+
 			"reads the rows already, begin with a copy of it", p.report.Err())
@@ -96,36 +79,17 @@ func (p *newPatients) anyInput(row int, is func(float64) bool) bool {
 	return slices.ContainsFunc(p.inputs, func(v table.Variable) bool { return is(p.Columns[v.Name][row]) })
 }
 
-// withhold blanks the predictions of the rows with an invalid input or without any, and of those that outside marks, which may be nil. A
-// model that accepts missing values has scored an invalid one as missing, although it may be the most extreme of all.
+// withhold blanks the predictions of the rows with an invalid input or without any, and of those that outside marks, which may be nil.
 func (p *newPatients) withhold(columns []table.NewColumn, outside []bool) {
-	blank := func(row int) {
-		for _, c := range columns {
-			c.Values[row] = math.NaN()
-		}
-	}
-
-	for _, v := range p.inputs {
-		for row, x := range p.Columns[v.Name] {
-			if table.IsInvalid(x) && !p.unaffected[row] {
-				blank(row)
+	for row := range p.Rows {
+		isInvalid := validation.HasInvalid(p.Table, p.inputs, row) && !p.unaffected[row]
+		if isInvalid || p.isFitted && validation.LacksAll(p.Table, p.direct, row) || outside != nil && outside[row] {
+			for _, c := range columns {
+				c.Values[row] = math.NaN()
 			}
 		}
 	}
-	for row := range p.Rows {
-		if p.lacksAllInputs(row) || outside != nil && outside[row] {
-			blank(row)
-		}
-	}
 }
-
-func (p *newPatients) lacksAllInputs(row int) bool {
-	isKnown := func(name string) bool { return !isLacking(p.Columns[name][row]) }
-	return p.isFitted && len(p.direct) > 0 && !slices.ContainsFunc(p.direct, isKnown)
-}
-
-// isLacking reports whether a model has no use for a value.
-func isLacking(x float64) bool { return math.IsNaN(x) && !table.IsUnlisted(x) }
 
 // inputsWhere returns a function that names a row's inputs which pass a test. testOf returns nil for an input that passes in no row.
 func (p *newPatients) inputsWhere(testOf func(input string) func(row int) bool) func(row int) []string {
@@ -152,10 +116,10 @@ func (p *newPatients) inputsWhere(testOf func(input string) func(row int) bool) 
 // filledRows is the test for [newPatients.inputsWhere] of whether the model has filled in an input.
 func (p *newPatients) filledRows(input string) func(row int) bool {
 	values := p.Columns[input]
-	if !slices.Contains(p.direct, input) || !slices.ContainsFunc(values, isLacking) {
+	if !slices.Contains(p.direct, input) || !slices.ContainsFunc(values, validation.IsLacking) {
 		return nil
 	}
-	return func(row int) bool { return isLacking(values[row]) }
+	return func(row int) bool { return validation.IsLacking(values[row]) }
 }
 
 // isClipped reports whether one of a row's inputs was out of range, and has a value now. It needs --clip.

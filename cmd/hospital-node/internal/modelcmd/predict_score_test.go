@@ -132,6 +132,14 @@ func expectThroughMapping(t *testing.T, model, rows, mapping, want string) {
 	}
 }
 
+func TestTheMinimumOfAScoreCountsPatientsAndNotRows(t *testing.T) {
+	rows := "id,x,y\n"
+	for i := range 40 {
+		rows += fmt.Sprintf("p%d,%d,no\nq%d,%d,yes\n", i, i, i%4, i)
+	}
+	expectThroughMapping(t, modelOfOutcome("y", "probability", "yes"), rows, "file = 'new.csv'\npatient = 'id'\nrow = 'all'", "needs 5 patients")
+}
+
 func TestPredictScoresTheOutcomeOfATableToml(t *testing.T) {
 	for _, lines := range []string{`recode.ill = { ja = "yes", nein = "no" }` + "\ncolumn.ill = 'Y'", `column.ill = 'Y == "ja"'`} {
 		expectThroughMapping(t, modelOfOutcome("ill", "probability", "yes"), rowsWithOutcomes("ja", "nein"),

@@ -7,6 +7,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/daemon"
+	"consilium/cmd/hospital-node/internal/datacmd"
 	"consilium/cmd/hospital-node/internal/membercmd"
 	"consilium/internal/base/words"
 	"consilium/node"
@@ -48,6 +49,7 @@ func runService(ctx context.Context, a *cli.App, f *runFlags) (*daemon.Report, e
 		if dropped := added.Mapping.Warning; dropped != "" {
 			a.Warnf("%s.", dropped)
 		}
+		datacmd.RenewValidations(ctx, a, f.home)
 	}
 	if len(f.listen) > 0 {
 		settings.Listen = f.listen

@@ -22,6 +22,7 @@ import (
 	"consilium/model/outofrange"
 	"consilium/model/report"
 	"consilium/model/table"
+	"consilium/model/validation"
 	"consilium/node/results"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
@@ -40,6 +41,7 @@ type resultsReport struct {
 
 	OutOfRange []string `json:"out_of_range,omitempty"` // sentences on this hospital's own values
 	LocalFit   []string `json:"local_fit,omitempty"`    // and on the inputs in which its patients differ from the model
+	Validation []string `json:"validation,omitempty"`   // at a helper, on the model's figures for its patients
 }
 
 func newStudyResults(a *cli.App) *cobra.Command {
@@ -137,7 +139,7 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		a.Printf("Printed tables never show counts below 5. With --json, --exact includes them in the answers.\n")
 	}
 
-	if remarks := remarksOnTable(a, r.OutOfRange); len(remarks) > 0 {
+	if remarks := append(remarksOnTable(a, r.OutOfRange), r.Validation...); len(remarks) > 0 {
 		a.Printf("\nOnly for this hospital:\n%s\n", strings.Join(remarks, "\n"))
 	}
 
@@ -158,6 +160,9 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 // readLocal reads what a folder of results says about this hospital's own patients.
 func (r *resultsReport) readLocal(folder string) (err error) {
 	if r.OutOfRange, err = outofrange.Read(folder); err != nil {
+		return err
+	}
+	if r.Validation, err = validation.Read(folder); err != nil {
 		return err
 	}
 	r.LocalFit, err = localfit.Read(folder)

@@ -1,0 +1,142 @@
+package job
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"consilium/internal/base/durable"
+	"consilium/internal/base/panics"
+	"consilium/internal/base/words"
+	"consilium/model/fitted"
+	"consilium/model/localfit"
+	"consilium/model/outofrange"
+	"consilium/model/validation"
+	"consilium/node/results"
+	"consilium/node/results/resultdir"
+	"consilium/node/study"
+	"consilium/node/tables"
+)
+
+// This file scores a study's models on the patients of a helper, who had no part in the training. It needs only the folder of results and
+// the current table, so it is the same for a helper that was away at the end, or that imports its table later. The study is not bound to
+// that table, and sends nothing that depends on it.
+
+// writeValidation saves a helper's scores into a folder of results. No failure here fails the study.
+func (p Place) writeValidation(folder string, s *study.Study) {
+	err := os.RemoveAll(filepath.Join(folder, validation.File)) // an earlier study that was run by hand may have had the same folder
+	if err == nil && s.Asks() && s.Helps(p.Roster.Name(p.Self)) {
+		err = validate(context.Background(), p.Home, folder)
+	}
+	if err != nil && p.Logger != nil { // the error may describe the table
+		p.Logger.Warn("the model's scores on this hospital's patients could not be computed or saved", "study", s.Name)
+	}
+}
+
+// RenewValidations scores the models of the studies that a member has helped with on its current table, and returns the names of their
+// folders under results/.
+func RenewValidations(ctx context.Context, home string) (renewed []string, err error) {
+	entries, _ := os.ReadDir(results.Folder(home, "")) // there may be no results
+	for _, entry := range entries {
+		folder := results.Folder(home, entry.Name())
+		if saved, _ := validation.Read(folder); saved == nil || strings.HasPrefix(entry.Name(), ".") { // the node is still filling a hidden one
+			continue
+		}
+		if failure := validate(ctx, home, folder); failure != nil {
+			err = errors.Join(err, failure)
+		} else {
+			renewed = append(renewed, entry.Name())
+		}
+	}
+	return renewed, err
+}
+
+// validate writes [validation.File], unless the folder has no model that can be scored.
+func validate(ctx context.Context, home, folder string) error {
+	models, err := readScorable(folder)
+	if models == nil || err != nil {
+		return err
+	}
+
+	lines := []string{"This member has imported no table. After `hospital-node data add FILE`, the model is validated on its patients."}
+	if current, found := tables.Latest(home); found {
+		err = panics.Catch(func() error { lines = describeValidation(ctx, models, current); return ctx.Err() })
+	}
+	if err != nil {
+		return err
+	}
+	return durable.WriteFile(filepath.Join(folder, validation.File), []byte(strings.Join(lines, "\n")+"\n"), 0o600)
+}
+
+func readScorable(folder string) (models []*fitted.Model, err error) {
+	files, err := resultdir.ListFiles(folder, resultdir.Readers)
+	for _, f := range files {
+		if isModel, _ := filepath.Match("model-*.json", f.Name); !isModel {
+			continue
+		}
+		text, err := os.ReadFile(filepath.Join(folder, f.Name))
+		if err != nil {
+			return nil, err
+		}
+		m, err := fitted.Read(text)
+		if err != nil {
+			return nil, err
+		}
+		if validation.Covers(m) {
+			models = append(models, m)
+		}
+	}
+	return models, err
+}
+
+func describeValidation(ctx context.Context, models []*fitted.Model, t tables.Table) []string {
+	lines := []string{"Validation on " + tables.Describe(t) + ", which had no part in the training."}
+	isScored := false
+	for _, m := range models {
+		if len(models) > 1 {
+			lines = append(lines, words.Printable(m.Title)+":")
+		}
+		found, hasFigures := describeScore(ctx, m, t)
+		lines = append(lines, found...)
+		isScored = isScored || hasFigures
+	}
+
+	switch {
+	case !isScored:
+		return append(lines, "The study is not affected. `hospital-node data add` validates again, with a corrected table or table.toml.")
+	case models[0].Privacy != nil:
+		return append(lines, "These figures are exact, and epsilon does not cover them. The node sends them to nobody.")
+	}
+	return append(lines, "The node sends these figures to nobody.")
+}
+
+// describeScore returns a model's figures on a table with what casts doubt on them, or why there are none.
+func describeScore(ctx context.Context, m *fitted.Model, t tables.Table) (lines []string, hasFigures bool) {
+	mapping, err := t.Mapping()
+	if err != nil {
+		return []string{fmt.Sprintf("There are no figures, because the table cannot be read: %v", err)}, false
+	}
+	score, inputs, err := validation.OfTable(ctx, m, mapping)
+	switch {
+	case err != nil:
+		return []string{fmt.Sprintf("There are no figures, because the table does not fit the model: %v", err)}, false
+	case score == nil:
+		return []string{"There are no figures, because the table has no column for the outcome " + words.Printable(validation.NameOutcome(m)) +
+			". A table.toml can name or compute one."}, false
+	}
+
+	score.Caution = "" // it is about training patients
+	lines = []string{strings.TrimSpace(score.Text())}
+	if m.Network != nil {
+		for _, f := range localfit.Scales(m, inputs) {
+			lines = append(lines, f.Text)
+		}
+	}
+	if suspects := outofrange.Suspects(inputs, nil); suspects != nil {
+		lines = append(lines, "Many values of "+words.And(suspects)+" were replaced. Check whether the table has another unit, language or column.")
+	}
+	return lines, score.Reason == ""
+}
