@@ -5,14 +5,10 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
-	"consilium/model/analysis/result"
 	"consilium/model/curve"
 	"consilium/model/localfit"
-	"consilium/model/report"
-	"consilium/model/table"
 	"consilium/testnet/cohort"
 	"consilium/testnet/comparison"
 	"consilium/testnet/reference"
@@ -81,27 +77,6 @@ func describeBetterAlone(names []string, alone []curve.Point, joint curve.Point,
 	return ""
 }
 
-// modelText is [AskReport.Text] for a single trained model. Its result comes last, where a terminal still shows it.
-func (r *AskReport) modelText(d *table.Dictionary) string {
-	answer := r.Answers[0]
-	remarks := answer.NoteFacts.OnRun(answer.Note)
-	if r.comparison.Rows != nil { // whose caption says on whom the models are scored
-		remarks = strings.Replace(remarks, " "+result.Untested, "", 1)
-	}
-	answer.Note = ""
-	answer.Title = "" // it is the only one
-	result := strings.Replace(report.Text(answer, d), answer.Question+"\n", "", 1)
-	equation := report.EquationText(answer)
-	result = strings.TrimSuffix(result, equation)
-	text := r.checkText() + r.runText() + equation + "\n" + curve.Annotate(r.withLocalFit(result), 1, r.Training) + r.closingTable()
-
-	cautions := []string{remarks}
-	for _, training := range r.Training {
-		cautions = slices.Concat(cautions, training.Unjudged, training.RemarkCautions())
-	}
-	return text + paragraph(strings.Join(cautions, "\n")) + paragraph(r.caveat)
-}
-
 // paragraph sets a text off by a blank line, unless it is empty.
 func paragraph(text string) string {
 	if text = strings.TrimSpace(text); text == "" {
@@ -121,9 +96,6 @@ func checkLocalFit(r *AskReport, c *cohort.Cohort) (lines []string) {
 	if lines == nil {
 		return nil
 	}
-	return append(lines, localfit.Advice(r.Noise)...)
-}
-
-func (r *AskReport) withLocalFit(answer string) string {
-	return localfit.Annotate(answer, "The model may not fit every hospital. In a study, each sees only its own findings.", r.localFit)
+	const heading = "The model may not fit every hospital. In a study, each sees only its own findings."
+	return localfit.Under(heading, append(lines, localfit.Advice(r.Noise)...))
 }

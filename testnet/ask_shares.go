@@ -55,7 +55,7 @@ func (q sharedQuestions) verify(n *network) (*verdict, error) {
 		}
 	}
 
-	r, err := q.answer(first.state)
+	r, err := q.answer(n, first.state)
 	if err != nil {
 		return &verdict{}, err
 	}

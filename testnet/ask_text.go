@@ -6,31 +6,27 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/curve"
-	"consilium/model/report"
-	"consilium/model/table"
+	"consilium/node/results"
 )
 
-// Text returns the answers for people.
-func (r *AskReport) Text(d *table.Dictionary) string {
-	if r.endsWithModel {
-		return r.modelText(d)
+// Text returns the results as `study results` prints them, and then what only a rehearsal can add. Its table comes last, where a terminal
+// still shows it.
+func (r *AskReport) Text(isVerbose bool) string {
+	text := "\n" + strings.TrimRight(r.resultsText(isVerbose), "\n") + "\n" + r.checkText()
+	if r.comparison.Rows == nil {
+		text += "Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n"
 	}
+	return text + r.runText() + r.closingTable() + paragraph(r.caveat)
+}
 
-	var b strings.Builder
-	for i, answer := range r.Answers {
-		fmt.Fprintf(&b, "\n%s", curve.Annotate(report.Text(answer, d), i+1, r.Training))
+// resultsText leaves out the hospitals' own curves, whose columns would not fit a terminal.
+func (r *AskReport) resultsText(isVerbose bool) string {
+	page := r.Results.Page
+	page.Trainings = slices.Clone(page.Trainings)
+	for i := range page.Trainings {
+		page.Trainings[i].Own = nil
 	}
-	for _, training := range r.Training {
-		for _, line := range slices.Concat(training.Unjudged, training.RemarkCautions()) {
-			fmt.Fprintf(&b, "\nQuestion %d. %s\n", training.Question, line)
-		}
-	}
-
-	b.WriteString(r.withLocalFit(""))
-	b.WriteString(r.checkText())
-	b.WriteString("Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n")
-	return b.String() + "\n" + r.runText() + paragraph(r.caveat)
+	return results.Text(page, results.Reader{Findings: r.localFit, IsVerbose: isVerbose})
 }
 
 // checkText says what the hospitals saw, and whether their totals were right.
@@ -41,16 +37,8 @@ func (r *AskReport) checkText() string {
 		if s.Steps > 0 {
 			steps = fmt.Sprintf("in %s of regressions", words.Count(s.Steps, "step"))
 		}
-		fmt.Fprintf(
-			&b,
-			"\nThe hospitals computed on secret shares: any %s nothing. They saw %s over all hospitals, and %s %s.\n",
-			coalitionLearns(
-				r.Threshold-1,
-			),
-			words.Count(s.Sums, "total"),
-			words.Count(s.Coefficients, "number"),
-			steps,
-		)
+		fmt.Fprintf(&b, "\nThe hospitals computed on secret shares: any %s nothing. They saw %s over all hospitals, and %s %s.\n",
+			coalitionLearns(r.Threshold-1), words.Count(s.Sums, "total"), words.Count(s.Coefficients, "number"), steps)
 	} else if r.Noise {
 		fmt.Fprintf(&b, "\nCheck: all totals are those of the hospitals' numbers with their noise. The largest difference is %d.\n",
 			r.AggregateError)
@@ -68,7 +56,7 @@ func (r *AskReport) runText() string {
 	}
 
 	took := fmt.Sprintf("%s in %.1f s", words.Count(rounds, "round"), r.Seconds)
-	if r.endsWithModel && r.trainingSums > 0 { // the lines of progress have numbered only these
+	if len(r.Answers) == 1 && r.trainingSums > 0 { // the lines of progress have numbered only these
 		sums := slices.DeleteFunc(slices.Clone(r.Rounds), func(round RoundResult) bool { return round.Unopened != "" })
 		took = fmt.Sprintf("%s in %.1f s, of which %d %s", words.Count(len(sums), "sum"), r.Seconds, r.trainingSums,
 			words.Plural(r.trainingSums, "was a training step", "were training steps"))

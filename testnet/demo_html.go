@@ -26,9 +26,6 @@ func prefaceOf(c comparison.Table, caveat string) (template.HTML, error) {
 	return template.HTML(b.String()), err // the template has escaped it
 }
 
-// Preface returns what a demo adds to the pages of its answers.
-func (r *AskReport) Preface() (template.HTML, error) { return prefaceOf(r.comparison, r.caveat) }
-
 // WritePage writes report.html into a folder, with each hospital alone against all together, the learning curves and who was in
 // which round, and the curves as CSV files. It writes nothing for a run that ended without a model.
 func (r *DemoReport) WritePage(folder string) error {

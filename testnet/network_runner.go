@@ -65,7 +65,11 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Paillier = s.key.Of(h.party)
 			cfg.Linger = rig.Linger
-			cfg.Progress = h.recordProgress
+			own := cfg.Progress
+			cfg.Progress = func(p rounds.Progress) {
+				own(p)
+				h.recordProgress(p)
+			}
 			n.trainings.Watch(h.party, cfg)
 			if s.faults != nil {
 				rig.WatchTraining(cfg, n.noteTraining)

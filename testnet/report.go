@@ -8,7 +8,6 @@ import (
 	"consilium/model"
 	"consilium/model/curve"
 	"consilium/model/privacy"
-	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/study"
 	"consilium/testnet/htmlreport"
@@ -123,8 +122,6 @@ type Report struct {
 	// A study with questions or a program has its results here. Rounds then has all its sums, and the fields about a task are empty.
 	Questions *AskReport   `json:"questions,omitempty"`
 	Program   *TrainReport `json:"program,omitempty"`
-
-	dictionary *table.Dictionary // of the questions
 }
 
 // report writes down what was seen, and the verifier's findings unless v is nil.
@@ -164,7 +161,6 @@ func (n *network) report(v *verdict) *Report {
 	} else {
 		r.Rounds = append(r.Rounds, n.roundResults()...)
 		r.Seed = s.seed
-		r.dictionary = s.cohort.Dictionary
 	}
 	if v != nil {
 		r.Checks = v.checks

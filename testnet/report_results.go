@@ -6,8 +6,6 @@ import (
 	"strings"
 
 	"consilium/model/curve"
-	"consilium/model/report"
-	"consilium/node/results"
 	"consilium/node/results/modelfile"
 )
 
@@ -15,9 +13,7 @@ import (
 func (r *Report) ResultsText() string {
 	var b strings.Builder
 	if r.Questions != nil {
-		for i, answer := range r.Questions.Answers {
-			b.WriteString(curve.Annotate(report.Text(answer, r.dictionary), i+1, r.Questions.Training) + "\n")
-		}
+		b.WriteString(r.Questions.resultsText(false))
 	}
 	if r.Program != nil {
 		for _, training := range r.Program.Training {
@@ -41,15 +37,5 @@ func (r *Report) WriteResults(folder string) error {
 	if trained {
 		return errors.Join(modelfile.WriteShared(folder, r.Program.Bundle, r.Program.Course), curve.Write(folder, r.Name, r.Program.Training))
 	}
-
-	q := r.Questions
-	page := report.Page{
-		Name:       r.Name,
-		When:       r.Started,
-		Hospitals:  r.Hospitals,
-		Dictionary: r.dictionary,
-		Answers:    q.Answers,
-		Trainings:  q.Training,
-	}
-	return errors.Join(results.Answers(folder, page), results.Networks(folder, q.Networks), curve.Write(folder, r.Name, q.Training))
+	return r.Questions.Results.Write(folder)
 }

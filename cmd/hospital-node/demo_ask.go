@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,14 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/cmd/hospital-node/internal/draft"
 	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
-	"consilium/model/curve"
 	"consilium/model/nnetcall"
 	"consilium/model/outcome"
 	reports "consilium/model/report"
@@ -30,48 +27,36 @@ const liftAdvice = "A study of these tables would be refused in the same way. To
 
 // runAsk puts questions to hospitals on this machine, and repeats the warnings after their answers.
 func runAsk(ctx context.Context, a *cli.App, d *design, r prepared) (any, error) {
-	m, model, warnings := r.manifest, r.model, r.warnings
-	page := reports.Page{Name: m.Study.Name, Population: m.Study.Population}
-	if d.kind != fileKind {
-		page.Name = cmp.Or(d.keys.Name, "Demonstration")
-	}
-
-	d.demo.EndsWithModel = model != nil && !a.JSON
-	d.demo.Reseeded = d.reseededCommand(model)
-	result, err := d.runDemo(ctx, a, m, testnetProgress(a).Event)
+	d.demo.EndsWithModel = r.model != nil && !a.JSON
+	d.demo.Reseeded = d.reseededCommand(r.model)
+	result, err := d.runDemo(ctx, a, r.manifest, testnetProgress(a).Event)
 	if err != nil {
 		return nil, err
 	}
-	answers := result.Report.(*testnet.AskReport)
-	answers.Replay = d.replayCommand()
-	answers.Notes = slices.Concat(answers.Notes, warnings)
-	page.Hospitals = answers.Hospitals
-	page.Dictionary = result.Dictionary
-	page.Answers = answers.Answers
-	page.When = time.Now()
+	asked := result.Report.(*testnet.AskReport)
+	asked.Replay = d.replayCommand()
+	asked.Notes = slices.Concat(asked.Notes, r.warnings)
+	report := &askedReport{asked, forClients(asked.Results.Page)}
 
 	if d.out != "" {
-		err = saveAnswers(d.out, answers, page)
+		if err := errors.Join(asked.Results.Write(d.out), durable.WriteJSON(filepath.Join(d.out, "report.json"), asked)); err != nil {
+			return report, err
+		}
 	}
-	if err == nil {
-		a.Printf("%s", answers.Text(page.Dictionary))
-		for _, answer := range answers.Answers {
-			studycmd.PrintMethod(a, answer.NoteFacts.OnMethod(), answer.Glance)
-		}
-		a.WarnAll(warnings)
-		if model != nil && answers.Answers[0].Model != nil {
-			a.Printf("\n%s", d.describeNextStep())
-		}
+	a.Printf("%s", asked.Text(a.Verbose))
+	a.WarnAll(r.warnings)
+	if r.model != nil && asked.Answers[0].Model != nil {
+		a.Printf("\n%s", d.describeNextStep())
+	}
 
-		// If some questions were refused, the command fails, although the other answers are printed and saved.
-		if without := job.Unanswered(answers.Answers); without != nil {
-			if answers.BreaksRule {
-				without = fmt.Errorf("%w\n%s", without, liftAdvice)
-			}
-			err = cli.WithKind(without, cli.KindRefused)
-		}
+	// If some questions were refused, the command fails, although the other answers are printed and saved.
+	if err = job.Unanswered(asked.Answers); err == nil {
+		return report, nil
 	}
-	return &askedReport{answers, titledAnswers(page)}, err
+	if asked.BreaksRule {
+		err = fmt.Errorf("%w\n%s", err, liftAdvice)
+	}
+	return report, cli.WithKind(err, cli.KindRefused)
 }
 
 // reseededCommand returns the demo of --outcome as a call with another seed, which --seed does not reach. It returns "" without trained
@@ -106,19 +91,15 @@ type askedReport struct {
 	Answers []results.ForProgram `json:"answers"`
 }
 
-// titledAnswers returns the answers, each with a title. One person has all tables here, so small counts are not hidden. But the curves
-// of a rehearsed study are those of its readers, since the hospitals' finer table would promise more than the study gives.
-func titledAnswers(page reports.Page) []results.ForProgram {
-	// Step is set for a survival curve whose intervals follow the data. Protected returns the form that readers get.
+// forClients returns the answers with their small counts, since one person has all tables. But the curves are those of a study's readers,
+// since the hospitals' finer table would promise more than the study gives.
+func forClients(page reports.Page) []results.ForProgram {
 	all := results.ForPrograms(page, true)
 	for i := range all {
-		if exact := all[i].Answer; exact.Step > 0 {
+		if exact := all[i].Answer; exact.Step > 0 { // its intervals follow the data
 			all[i].Answer = exact.Protected()
-			// totals, which scripts read and Protected may drop
-			all[i].Events = exact.Events
-			all[i].Glance = exact.Glance
+			all[i].Events, all[i].Glance = exact.Events, exact.Glance // totals, which scripts read and Protected may drop
 		}
-		all[i].Title = cmp.Or(all[i].Title, all[i].Question)
 	}
 	return all
 }
@@ -130,19 +111,4 @@ func unpackStudy(from io.Reader) (folder string, err error) {
 		return "", err
 	}
 	return draft.WriteTemporary(files)
-}
-
-// saveAnswers writes the same files as run, and how the answers were computed.
-func saveAnswers(dir string, r *testnet.AskReport, page reports.Page) (err error) {
-	page.Trainings = r.Training
-	if page.Preface, err = r.Preface(); err != nil {
-		return err
-	}
-
-	err = errors.Join(results.Answers(dir, page), results.Networks(dir, r.Networks),
-		curve.WriteWithPreface(dir, page.Name, page.Preface, r.Training))
-	if err != nil {
-		return err
-	}
-	return durable.WriteJSON(filepath.Join(dir, "report.json"), r)
 }

@@ -68,7 +68,7 @@ func (o *programOutput) showLeftOut(hospital, text string) {
 // printWhereItIs says where a script's files are, and any output that the person has not seen.
 func (o *programOutput) printWhereItIs(d *design) {
 	folder := d.out
-	if d.command == sweepCommand {
+	if d.isSwept {
 		folder = filepath.Join(folder, "runs", "RUN")
 	}
 

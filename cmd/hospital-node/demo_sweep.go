@@ -53,7 +53,7 @@ func (d *design) checkSweep() error {
 	if err := refuseRateAsDrop(d.drops); err != nil {
 		return err
 	}
-	if d.command != sweepCommand {
+	if !d.isSwept {
 		for _, row := range d.sweepRows() {
 			if d.given(row.name) {
 				return fmt.Errorf("--%s only applies to a sweep: add --away, such as --away 0.1", row.name)

@@ -170,7 +170,7 @@ func (e *episode) exactFlag() []string {
 }
 
 // design returns a command with the episode's flags and some further words.
-func (e *episode) design(command studyCommand, further ...string) *design {
+func (e *episode) design(command *traits, further ...string) *design {
 	line := append([]string{"--outcome", e.Term()}, further...)
 	if !e.has("--drop") { // which reads nothing, and which a proposal refuses
 		line = append(line, e.Flags...)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -12,24 +13,20 @@ import (
 	"consilium/testnet/rehearsal"
 )
 
-// studyCommand is a set of the commands that make a study of their flags.
-type studyCommand int
+// commandSet is a set of the commands that make a study of their flags.
+type commandSet int
 
 const (
-	demoCommand  studyCommand = 1 << iota
-	sweepCommand              // sim, and demo with --away
-	upCommand
-	proposeCommand
+	inDemo  commandSet = 1 << iota
+	inSweep            // sim, and demo with --away
+	inUp
+	inPropose
 )
 
-var commandLabels = map[studyCommand]string{
-	demoCommand: "demo", sweepCommand: "a sweep", upCommand: "testnet up", proposeCommand: "study propose",
-}
-
 // of returns why a command refuses the flag, or "".
-func (e excuses) of(command studyCommand) string {
+func (e excuses) of(command *traits) string {
 	for commands, reason := range e {
-		if commands&command != 0 {
+		if commands&command.column != 0 {
 			return reason
 		}
 	}
@@ -45,8 +42,8 @@ func (d *design) rows() (all []flagRow) {
 }
 
 // bind gives cmd all flags of the table. Those that it is excused from are hidden, and exist only to be refused with their reason.
-func (d *design) bind(cmd *cobra.Command, command studyCommand) {
-	d.command = command
+func (d *design) bind(cmd *cobra.Command, command *traits) {
+	d.traits = command
 	d.path = cmd.CommandPath
 	d.flags = cmd.Flags()
 	d.seed = rehearsal.DefaultSeed
@@ -55,12 +52,12 @@ func (d *design) bind(cmd *cobra.Command, command studyCommand) {
 	for _, row := range d.rows() {
 		d.define(row)
 		d.flags.Lookup(row.name).Hidden = row.excused.of(command) != ""
-		if !readsEnvironment(command, row.name) {
+		if !d.readsEnvironment(row.name) {
 			_ = d.flags.SetAnnotation(row.name, cli.TypedOnlyAnnotation, []string{}) // it exists
 		}
 	}
 	d.flags.Lookup("complete").NoOptDefVal = study.AllComplete
-	if !d.proposes() {
+	if !d.isProposed {
 		recordListFlags(d.flags)
 	}
 	cmd.SetUsageFunc(d.printUsage)
@@ -90,23 +87,8 @@ func (d *design) define(row flagRow) {
 	}
 }
 
-// readsEnvironment reports whether a variable can set a command's flag. A node's environment has variables such as HOSPITAL_NODE_NAME
-// and HOSPITAL_NODE_DATA for other commands, which must not change a study. So only the flags below are read from there.
-func readsEnvironment(command studyCommand, name string) bool {
-	switch command {
-	case upCommand:
-		return slices.Contains([]string{"hospitals", "split", "model", "scheme", "hybrid", "study"}, name)
-	case proposeCommand:
-		return name == "ask"
-	}
-	return !slices.Contains([]string{"name", "purpose", "outcome", "inputs", "without", "file", "reads", "exact", cli.AnswerFlag}, name)
-}
-
 // given reports whether any of the flags was set.
 func (d *design) given(names ...string) bool { return slices.ContainsFunc(names, d.flags.Changed) }
-
-// proposes reports whether the study goes to nodes that keep running.
-func (d *design) proposes() bool { return d.command&(upCommand|proposeCommand) != 0 }
 
 // hasRow reports whether a flag is one of the table, as opposed to a command's own.
 func (d *design) hasRow(flag *pflag.Flag) bool {
@@ -140,11 +122,7 @@ func (d *design) printUsage(cmd *cobra.Command) error {
 			own.AddFlag(flag)
 		}
 	})
-	title := "Other flags"
-	if d.command == sweepCommand {
-		title = "Tests of the protocol"
-	}
-	printGroup(title, &own)
+	printGroup(cmp.Or(d.ownFlags, "Other flags"), &own)
 	printGroup("Global Flags", cmd.InheritedFlags())
 	return nil
 }

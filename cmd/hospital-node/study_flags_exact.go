@@ -32,7 +32,7 @@ func (d *design) choosePrivacy() error {
 	case d.exact:
 	case d.kind == outcomeKind:
 		return d.makeOutcomePrivate()
-	case d.command == proposeCommand && d.kind != fileKind: // the node would say so, too, but only after a trial or a draft
+	case d.hasHomeTable && d.kind != fileKind: // the node would say so, too, but only after a trial or a draft
 		if s, err := d.study(); err == nil { // writing the study reports the error
 			return s.CheckChosen(false)
 		}

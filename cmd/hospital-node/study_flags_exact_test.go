@@ -11,7 +11,7 @@ import (
 	"consilium/internal/test/require"
 )
 
-var studyCommands = map[studyCommand]string{demoCommand: "a.csv ", sweepCommand: "a.csv --away 0 ", upCommand: "a.csv ", proposeCommand: ""}
+var studyCommands = map[*traits]string{demoCommand: "a.csv ", sweepCommand: "a.csv --away 0 ", upCommand: "a.csv ", proposeCommand: ""}
 
 func TestOutcomeIsPrivateUnlessItSaysExact(t *testing.T) {
 	for command, tables := range studyCommands {
@@ -26,7 +26,7 @@ func TestOutcomeIsPrivateUnlessItSaysExact(t *testing.T) {
 				got = s.Privacy.Epsilon
 			}
 			if call := d.request().Calls()[0]; got != want || strings.Contains(call, "adaptive") != (want > 0) {
-				t.Errorf("%s %s has epsilon %v and the call %s, want epsilon %v", commandLabels[command], flags, got, call, want)
+				t.Errorf("%s %s has epsilon %v and the call %s, want epsilon %v", command.label, flags, got, call, want)
 			}
 		}
 	}
@@ -44,7 +44,7 @@ func TestWhatNeedsExactSumsIsRefusedByName(t *testing.T) {
 			for _, choice := range []string{"", " --privacy 3"} {
 				_, _, err := parseDesign(t, command, line+choice)
 				if exitCode(err) != exitInput || !strings.Contains(err.Error(), name) || choice == "" && !strings.Contains(err.Error(), "--exact") {
-					t.Errorf("%s %s: got %v, want a refusal that names it and --exact", commandLabels[command], line+choice, err)
+					t.Errorf("%s %s: got %v, want a refusal that names it and --exact", command.label, line+choice, err)
 				}
 			}
 			_, _, err := parseDesign(t, command, line+" --exact")
@@ -53,7 +53,7 @@ func TestWhatNeedsExactSumsIsRefusedByName(t *testing.T) {
 
 		for _, flags := range []string{"--privacy 0", "--privacy 3 --exact"} {
 			if _, _, err := parseDesign(t, command, tables+"--outcome y "+flags); err == nil || !strings.Contains(err.Error(), "--exact") {
-				t.Errorf("%s %s: got %v, want a refusal that names --exact", commandLabels[command], flags, err)
+				t.Errorf("%s %s: got %v, want a refusal that names --exact", command.label, flags, err)
 			}
 		}
 	}

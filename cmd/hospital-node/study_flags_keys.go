@@ -115,7 +115,7 @@ func (d *design) networkOptions() (options []nnetcall.Option) {
 			options = append(options, nnetcall.Option{Name: names[1], Value: flag.Value.String()})
 		}
 	}
-	if d.seedsNetwork {
+	if d.hasHomeTable && d.given("seed") { // there is no split to draw
 		options = append(options, nnetcall.Option{Name: "seed", Value: strconv.FormatUint(d.seed, 10)})
 	}
 	return options
@@ -134,7 +134,7 @@ func (d *design) manifest(files []string) (m testnet.Manifest, err error) {
 	m = testnet.Manifest{Hospitals: d.hospitals, Data: d.data, Encoding: d.encoding, Split: d.split, Dropouts: d.dropouts, Faults: d.faults}
 	m.Answers = d.answers
 	m.LiftRules = d.liftsRules
-	if d.command == sweepCommand {
+	if d.isSwept {
 		m.Away = d.sweep.away
 		m.Runs = d.sweep.runs
 		m.Step, m.Outage = d.sweep.timing()
@@ -186,7 +186,7 @@ func (d *design) readStudyFile(flags study.Study) (study.Study, error) {
 	case s.Dictionary != "" && len(d.tables) == 0:
 		return s, fmt.Errorf("--study needs your own tables: give them as arguments, as in `hospital-node demo aachen.csv bern.csv "+
 			"chur.csv --study %s`", words.Shell(d.studyFile))
-	case d.command != demoCommand:
+	case d.isSwept:
 	case s.Analysis == nil && s.External == nil && s.Task != "" && len(d.tables) > 0:
 		return s, fmt.Errorf("%s trains a task, which names its own files: leave out the tables, and name their folder with --data", d.studyFile)
 	case s.Analysis == nil && s.External == nil: // a demo would take the default task for a file without one

@@ -36,7 +36,7 @@ func (d *design) script() scriptpack.Request {
 		Settings:  d.settings,
 		Tables:    d.tables,
 		Encoding:  d.encoding,
-		IsTestnet: d.command == upCommand,
+		IsTestnet: d.isProposed && !d.hasHomeTable,
 	}
 }
 
@@ -69,7 +69,7 @@ func (d *design) packProgram(ctx context.Context, a *cli.App, f *draft.Folder, s
 		Seed:    d.seed,
 		Out:     filepath.Join(f.Path, draft.ProgramFile),
 
-		IsSentUnread: d.command == proposeCommand,
+		IsSentUnread: d.hasHomeTable,
 	}
 
 	named := programcmd.FilesAmong(script.Command[1:])

@@ -45,9 +45,9 @@ func (d *design) parse(a *cli.App, tables []string) error {
 	warnings, err := d.read(tables)
 	a.WarnAll(warnings)
 
-	// That variable has set the epsilon of the rehearsals (see readsEnvironment), so the person expects it here too.
-	if err == nil && d.proposes() && d.kind != fileKind && !isChosen && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {
-		return cli.BadInput(fmt.Errorf("HOSPITAL_NODE_PRIVACY is set, but %s does not read it: type --privacy or --exact", commandLabels[d.command]))
+	// That variable has set the epsilon of the rehearsals, so the person expects it here too.
+	if err == nil && !d.readsEnvironment("privacy") && d.kind != fileKind && !isChosen && os.Getenv("HOSPITAL_NODE_PRIVACY") != "" {
+		return cli.BadInput(fmt.Errorf("HOSPITAL_NODE_PRIVACY is set, but %s does not read it: type --privacy or --exact", d.label))
 	}
 	return err
 }
@@ -56,8 +56,8 @@ func (d *design) parse(a *cli.App, tables []string) error {
 func (d *design) read(tables []string) (warnings []string, err error) {
 	d.tables = tables
 	d.typed = typedFlags(d.flags, "json", "quiet", "verbose", "out")
-	if d.command == demoCommand && d.given("away") {
-		d.command = sweepCommand
+	if d.amend != nil {
+		d.amend(d)
 	}
 	d.chooseKind()
 
@@ -70,22 +70,16 @@ func (d *design) read(tables []string) (warnings []string, err error) {
 		}
 	}
 
-	if d.proposes() && d.keys.Scheme == "auto" { // so that it gives the same study as no flag
+	if d.isProposed && d.keys.Scheme == "auto" { // so that it gives the same study as no flag
 		d.keys.Scheme = ""
 	}
 	for _, drop := range d.drops {
 		d.faults = append(d.faults, "kill:"+drop)
 	}
-	warnings = append(d.clearIdleFlags(), repeatedListFlags(d.flags)...)
-	d.seedsNetwork = d.command == proposeCommand && d.given("seed")
-	return warnings, nil
+	return append(d.clearIdleFlags(), repeatedListFlags(d.flags)...), nil
 }
 
 func (d *design) chooseKind() {
-	if d.command == demoCommand {
-		d.addDefaultQuestion()
-	}
-
 	switch {
 	case d.given("program"):
 		d.kind = programKind
@@ -95,19 +89,17 @@ func (d *design) chooseKind() {
 		d.kind = askKind
 	case d.given("outcome"):
 		d.kind = outcomeKind
-	case d.command == upCommand:
-		d.kind = exampleKind
-	case d.command == proposeCommand, len(d.tables) > 0, d.keys.Dictionary != "", d.keys.Reveal != "":
-		d.kind = askKind // checkValues asks for the question
+	case d.defaultKind == taskKind && (len(d.tables) > 0 || d.keys.Dictionary != "" || d.keys.Reveal != ""):
+		d.kind = askKind // no task takes these, so checkValues asks for the question
 	default:
-		d.kind = taskKind
+		d.kind = d.defaultKind
 	}
 }
 
 func (d *design) checkExcused() error {
 	for _, row := range d.rows() {
-		if reason := row.excused.of(d.command); reason != "" && d.given(row.name) {
-			return fmt.Errorf("--%s does not apply to %s: %s", row.name, commandLabels[d.command], reason)
+		if reason := row.excused.of(d.traits); reason != "" && d.given(row.name) {
+			return fmt.Errorf("--%s does not apply to %s: %s", row.name, d.label, reason)
 		}
 	}
 	return nil
@@ -122,22 +114,17 @@ func (d *design) checkValues() error {
 	switch {
 	case d.model != "" && (lacksQuestion || d.kind == exampleKind && len(d.tables) > 0):
 		return fmt.Errorf("--model %s needs the column to predict: add --outcome COLUMN", d.model)
-	case lacksQuestion && d.command == proposeCommand:
-		return errors.New("name the study file, or describe a study with --outcome, --ask or --program")
 	case lacksQuestion:
-		return errors.New("no question was given: add one, such as --ask 'table1(age + sex ~ arm)' or --ask 'glm(died ~ age + sex, " +
-			"binomial)', or train a model with --outcome COLUMN")
-	case d.given("split") && !d.proposes() && (d.split == "" || len(d.tables) == 0):
+		return errors.New(d.noQuestion)
+	case d.given("split") && !d.isProposed && (d.split == "" || len(d.tables) == 0):
 		return errors.New("--split partitions one table or folder of images by one of its columns, as in " +
 			"`hospital-node demo patients.csv --split readmitted:0.3 --program 'python3 train.py'`")
-	case d.hospitals > protocol.MaxParties && !d.proposes():
+	case d.hospitals > protocol.MaxParties && !d.isProposed:
 		return protocol.Thresholds{Parties: d.hospitals}.Validate()
 	case d.keys.Hybrid && !slices.Contains(schemes, protocol.SchemePaillier) && !fileNamesScheme:
 		return errors.New("--hybrid only applies to scheme paillier: use --scheme paillier, or leave --hybrid out")
-	case d.proposes() && d.given("privacy") && !(d.epsilon > 0): // a rehearsal takes 0 for no noise, but a study must not by mistake
+	case d.isProposed && d.given("privacy") && !(d.epsilon > 0): // a rehearsal takes 0 for no noise, but a study must not by mistake
 		return fmt.Errorf("--privacy %v: epsilon must be above 0; a training without noise needs --exact, and a statistical question no flag", d.epsilon)
-	case d.program.Bits != 0 && d.kind != programKind && d.command == demoCommand:
-		return errors.New("--update-bits is for the updates of a program: name one with --program")
 	}
 	return nil
 }
@@ -160,7 +147,7 @@ func (d *design) checkKind() error {
 		}
 	}
 
-	hasTables := len(d.tables) > 0 || d.command == proposeCommand
+	hasTables := len(d.tables) > 0 || d.hasHomeTable
 	switch {
 	case d.kind == exampleKind && hasTables && d.firstKeyFlag() != "":
 		return fmt.Errorf("--%s describes a study, but there is none: add --outcome, --ask or --program", d.firstKeyFlag())
@@ -202,13 +189,11 @@ func (d *design) checkQuestions() error {
 
 // checkFile refuses the flags whose place is the study's file.
 func (d *design) checkFile() error {
-	sweepsTraining := d.command == sweepCommand && len(d.tables) == 0
+	sweepsTraining := d.isSwept && len(d.tables) == 0
 	switch {
-	case d.questions != nil && d.command == proposeCommand:
-		return errors.New("a study file and --ask both give questions: leave one of them out")
 	case d.questions != nil:
-		return errors.New("--study and --ask both give questions: leave one of them out")
-	case d.proposes() && d.firstKeyFlag() != "":
+		return errors.New("a study file and --ask both give questions: leave one of them out")
+	case d.isProposed && d.firstKeyFlag() != "":
 		return fmt.Errorf("--%s cannot be combined with a study file, which is proposed as it stands: write the setting into the file "+
 			"(docs/reference/study-file.md)", d.firstKeyFlag())
 	case d.keys.Dictionary != "":
@@ -224,13 +209,9 @@ func (d *design) checkFile() error {
 	return nil
 }
 
-// firstKeyFlag returns a given flag that only describes a study, or "". A testnet's scheme also decides on its Paillier key.
+// firstKeyFlag returns a given flag that only describes a study, or "".
 func (d *design) firstKeyFlag() string {
-	others := []string{"study", "exact", "lift-rules", cli.AnswerFlag}
-	if d.command == upCommand {
-		others = append(others, "hospitals", "split", "seed", "tolerate-dropouts", "scheme", "hybrid", "model")
-	}
-
+	others := append([]string{"study", "exact", "lift-rules", cli.AnswerFlag}, d.networkFlags...)
 	for _, row := range d.rows() {
 		if d.given(row.name) && !slices.Contains(others, row.name) {
 			return row.name
@@ -284,7 +265,7 @@ func reasonIf(isIdle bool, reason string) string {
 }
 
 func (d *design) withoutFiles() string {
-	mayRead := d.kind == fileKind || d.command == sweepCommand && d.kind != taskKind // a sweep takes it for a table, as a manifest does
+	mayRead := d.kind == fileKind || d.isSwept && d.kind != taskKind // a sweep takes it for a table, as a manifest does
 	return reasonIf(!mayRead && cmp.Or(d.keys.Task, "synthetic") == "synthetic", "no --task reads files")
 }
 
@@ -293,7 +274,7 @@ func (d *design) withoutTexts() string {
 }
 
 func (d *design) withoutAnswerable() string {
-	return reasonIf(len(d.tables) == 0 && d.command != proposeCommand, "no TABLE is named")
+	return reasonIf(len(d.tables) == 0 && !d.hasHomeTable, "no TABLE is named")
 }
 
 // checkAnswers refuses a rehearsal's malformed answers. Those of a proposal are checked against the hospital's table.
@@ -310,7 +291,7 @@ func (d *design) withoutDraft() string {
 
 func (d *design) withoutDraws() string {
 	switch {
-	case d.command != proposeCommand || d.kind == programKind:
+	case !d.hasHomeTable || d.kind == programKind:
 		return ""
 	case d.request().IsAdaptive():
 		return "the private method of --outcome draws only secret noise"
@@ -319,15 +300,15 @@ func (d *design) withoutDraws() string {
 }
 
 func (d *design) withoutHelpers() string {
-	return reasonIf(d.kind == programKind && !d.proposes(), "only `hospital-node testnet up` rehearses a program with helpers")
+	return reasonIf(d.kind == programKind && !d.isProposed, "only `hospital-node testnet up` rehearses a program with helpers")
 }
 
 func (d *design) withoutRules() string {
-	return reasonIf(d.kind&(taskKind|programKind) != 0 && !d.proposes(), "this rehearsal applies no disclosure rules")
+	return reasonIf(d.kind&(taskKind|programKind) != 0 && !d.isProposed, "this rehearsal applies no disclosure rules")
 }
 
 func (d *design) withoutPack() string {
-	return reasonIf(!d.proposes() && !d.script().IsScript(), "this rehearsal packs nothing, and gives the program a copy of the whole folder")
+	return reasonIf(!d.isProposed && !d.script().IsScript(), "this rehearsal packs nothing, and gives the program a copy of the whole folder")
 }
 
 func (d *design) withoutPaillier() string {
@@ -335,7 +316,7 @@ func (d *design) withoutPaillier() string {
 }
 
 func (d *design) withoutModes() string {
-	return reasonIf(d.kind != taskKind && d.command != sweepCommand, "only a task or a sweep has modes")
+	return reasonIf(d.kind != taskKind && !d.isSwept, "only a task or a sweep has modes")
 }
 
 func (d *design) withoutFedAvg() string {

@@ -19,7 +19,7 @@ import (
 )
 
 // parseDesign reads the arguments of one of the four commands.
-func parseDesign(t *testing.T, command studyCommand, line string) (d *design, warnings []string, err error) {
+func parseDesign(t *testing.T, command *traits, line string) (d *design, warnings []string, err error) {
 	t.Helper()
 	d = &design{}
 	cmd := &cobra.Command{}
@@ -37,7 +37,7 @@ func effectOf(t *testing.T, d *design) string {
 	require.NoError(t, err)
 	all := []any{d.kind, s, d.inputs, d.without, d.programCommand, d.frozen.IsLocal, d.seed, d.exact, d.answers}
 
-	switch d.command {
+	switch d.traits {
 	case proposeCommand:
 		all = append(all, d.script())
 	case upCommand:
@@ -54,7 +54,7 @@ func effectOf(t *testing.T, d *design) string {
 
 func TestEveryCommandTakesOrExcusesEveryFlag(t *testing.T) {
 	home := t.TempDir()
-	for command, c := range map[studyCommand]struct{ line, own string }{
+	for command, c := range map[*traits]struct{ line, own string }{
 		demoCommand:    {"demo", ""},
 		sweepCommand:   {"sim --away=0", "adaptive colluders crypto modulus random-faults sliced tolerate-liars values"},
 		upCommand:      {"testnet up", "dir interpreter"},
@@ -100,7 +100,7 @@ func sampleFlag(row flagRow) string {
 
 // In each command and kind of study, each flag changes what is run, or a warning or an error names it.
 func TestNoFlagIsIgnored(t *testing.T) {
-	lines := map[studyCommand][]string{demoCommand: {""}, sweepCommand: {"--away 0"}}
+	lines := map[*traits][]string{demoCommand: {""}, sweepCommand: {"--away 0"}}
 	for _, kind := range []string{"--outcome y", "--outcome y --exact", "--ask 'nnet(y ~ x)'", "--ask 'table(y)'", "--program train"} {
 		lines[demoCommand] = append(lines[demoCommand], "a.csv "+kind)
 		lines[sweepCommand] = append(lines[sweepCommand], "a.csv --away 0 "+kind)
@@ -126,8 +126,8 @@ func TestNoFlagIsIgnored(t *testing.T) {
 
 func checkFlag(t *testing.T, base *design, line string, row flagRow) {
 	line += " " + sampleFlag(row)
-	d, warnings, err := parseDesign(t, base.command, line)
-	line = commandLabels[base.command] + " " + line
+	d, warnings, err := parseDesign(t, base.traits, line)
+	line = base.label + " " + line
 	warned := slices.ContainsFunc(warnings, func(w string) bool { return strings.HasPrefix(w, "--"+row.name+" has no effect") })
 
 	switch {

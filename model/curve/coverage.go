@@ -143,18 +143,6 @@ func (r Report) AbsentFromTest(round int) []string {
 
 func listHospitals(hospitals []string) string { return words.And(words.Names(hospitals)) }
 
-// Annotate returns the text of the answer to a question, numbered from 1, and names the hospitals that its model or its test lacks. They
-// follow the first line, which has the figures. Questions without a report keep their text.
-func Annotate(answer string, question int, reports []Report) string {
-	at := slices.IndexFunc(reports, func(r Report) bool { return r.Question == question })
-	if at < 0 {
-		return answer
-	}
-
-	headline, rest, _ := strings.Cut(answer, "\n")
-	return headline + "\n" + reports[at].omissionsText() + rest
-}
-
 // omissionsText has the omissions on a line each.
 func (r Report) omissionsText() (text string) {
 	for _, sentence := range r.Omissions() {

@@ -39,10 +39,8 @@ func TestMissingHospitalsAreNamedBesideTheFirstFigure(t *testing.T) {
 			Final:     map[string]float64{"auc": 0.7},
 		}
 
-		const plain = "Result: AUC 0.7.\nnnet(y ~ x)\n"
-		answer := Annotate(plain, 2, []Report{r})
-		if want := "Result: AUC 0.7.\n" + c.want + "nnet(y ~ x)\n"; answer != want || Annotate(plain, 1, []Report{r}) != plain {
-			t.Errorf("%s: got %q, want %q, and only for its own question", name, answer, want)
+		if got := r.omissionsText(); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 
 		html, err := HTML([]Report{r})
@@ -52,10 +50,8 @@ func TestMissingHospitalsAreNamedBesideTheFirstFigure(t *testing.T) {
 			if !strings.Contains(aboveCharts, strings.TrimSpace(line)) {
 				t.Errorf("%s: the page does not begin with %q", name, line)
 			}
-			for _, text := range []string{plain, answer} {
-				if all := text + r.BelowAnswer(text).Text(); strings.Count(all, line) != 1 {
-					t.Errorf("%s: want %q once in\n%s", name, line, all)
-				}
+			if whole, below := r.Text(), r.BelowAnswer("").Text(); strings.Count(whole, line) != 1 || strings.Contains(below, line) {
+				t.Errorf("%s: want %q once in\n%sand not in\n%s", name, line, whole, below)
 			}
 		}
 	}

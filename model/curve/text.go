@@ -49,16 +49,17 @@ func (r Report) Text() string {
 	return printable(b.String())
 }
 
-// BelowAnswer returns the report of an nnet for printing below the text of its answer. Its Text leaves out what that answer says: how the
-// round was chosen, who is missing, the AUC with its limits, the Benefit, and the flaws. The other model's table moves to the Details.
-func (r Report) BelowAnswer(answer string) Report {
+// BelowAnswer returns the report of an nnet for printing below its answer, which has a note. Its Text leaves out what that answer says: how
+// the round was chosen, the Omissions, the AUC with its limits, the Benefit, and the flaws. The other model's table moves to the Details.
+func (r Report) BelowAnswer(note string) Report {
 	r.belowAnswer = true
-	r.Warnings = slices.Concat(r.Omissions(), r.Warnings) // a stored answer may lack them
-	if r.comparison() == nil {                            // which needs the joint AUC beside its own
+	if r.comparison() == nil { // which needs the joint AUC beside its own
 		r.Final = nil
 	}
 	r.AUC = nil
-	r.Warnings = slices.DeleteFunc(r.Warnings, func(warning string) bool { return strings.Contains(answer, warning) })
+
+	// A stored answer and a stored report have these only as sentences.
+	r.Warnings = slices.DeleteFunc(slices.Clone(r.Warnings), func(warning string) bool { return strings.Contains(note, warning) })
 	return r
 }
 

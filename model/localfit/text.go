@@ -56,13 +56,12 @@ func Advice(isPrivate bool) []string {
 	}
 }
 
-// Annotate inserts a heading and some lines, if there are any, below the first line of an answer, which has its figures.
-func Annotate(answer, heading string, lines []string) string {
+// Under returns some lines indented below a heading, or nil if there are none.
+func Under(heading string, lines []string) []string {
 	if len(lines) == 0 {
-		return answer
+		return nil
 	}
-	figures, rest, _ := strings.Cut(answer, "\n")
-	return figures + "\n" + heading + "\n  " + strings.Join(lines, "\n  ") + "\n" + rest
+	return []string{heading + "\n  " + strings.Join(lines, "\n  ")}
 }
 
 // Save writes [File] into a folder.

@@ -34,8 +34,8 @@ func equationOf(a analysis.Answer) *equation {
 	return shown
 }
 
-// EquationText returns the part of [Text] that has a regression's equation. It begins with a blank line, or is empty.
-func EquationText(a analysis.Answer) string {
+// equationText returns the part of [Text] that has a regression's equation. It begins with a blank line, or is empty.
+func equationText(a analysis.Answer) string {
 	e := equationOf(a)
 	if e == nil {
 		return ""

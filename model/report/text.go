@@ -18,7 +18,10 @@ import (
 
 // Text returns an answer for a terminal. The dictionary has the labels and units. An AUC has one interval: the bounds that the grouping
 // of scores leaves open appear only where there is no confidence interval.
-func Text(a analysis.Answer, d *table.Dictionary) string {
+func Text(a analysis.Answer, d *table.Dictionary) string { return Lead{}.Text(a, d) }
+
+// Text is [Text] with this beginning for a network.
+func (l Lead) Text(a analysis.Answer, d *table.Dictionary) string {
 	a = a.Protected()
 	if _, hasInterval := a.Glance["auc.conf.low"]; hasInterval {
 		a.Glance = maps.Clone(a.Glance)
@@ -26,7 +29,7 @@ func Text(a analysis.Answer, d *table.Dictionary) string {
 	}
 
 	if a.Network != nil {
-		return strings.Map(visible, networkText(a, d)) + EquationText(a)
+		return strings.Map(visible, l.networkText(a, d)) + equationText(a)
 	}
 
 	texts := []string{heading(a, d)}
@@ -138,14 +141,17 @@ func rangeRemark(a analysis.Answer, d *table.Dictionary) string {
 
 // heading says what was asked, and about whom.
 func heading(a analysis.Answer, d *table.Dictionary) string {
-	text := a.Question + "\n"
-	if a.Title != "" {
-		text = a.Title + ": " + text
-	}
 	if a.Rows == nil {
-		return text
+		return titledQuestion(a) + "\n"
 	}
-	return text + patients(a, d) + "\n"
+	return titledQuestion(a) + "\n" + patients(a, d) + "\n"
+}
+
+func titledQuestion(a analysis.Answer) string {
+	if a.Title == "" {
+		return a.Question
+	}
+	return a.Title + ": " + a.Question
 }
 
 // people says how many patients there are: "about 1,500 patients".

@@ -10,21 +10,48 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/effects"
+	"consilium/model/nnetcall"
 	"consilium/model/table"
 )
 
-// networkText is [Text] for the protected answer of an nnet. It begins with the test figures, and has no notes on method.
-func networkText(a analysis.Answer, d *table.Dictionary) string {
-	var text string
-	if figures := testFigures(a); figures != "" {
-		text = cmp.Or(a.Title, "Result") + ": " + figures + ".\n"
+// Lead says how the text of a network begins. The zero value lists its test figures, and then its call.
+type Lead struct {
+	Lines []string // follow the figures
+
+	// These apply if --outcome has written the call.
+	IsHeadline bool // the first line says what the model predicts
+	HidesCall  bool // and the call is left out
+}
+
+// networkText is [Text] for the protected answer of an nnet. It has no notes on method.
+func (l Lead) networkText(a analysis.Answer, d *table.Dictionary) string {
+	call, _ := nnetcall.Read(a.Question)
+	figures := testFigures(a)
+	isHeadline := l.IsHeadline && call.IsGenerated() && figures != ""
+	showsCall := !isHeadline || !l.HidesCall
+
+	var lines []string
+	switch {
+	case isHeadline:
+		lines = append(lines, cmp.Or(Headline(a), subject(a)+": "+figures+"."))
+		a.Title = ""
+	case figures != "":
+		lines = append(lines, cmp.Or(a.Title, "Result")+": "+figures+".")
 		a.Title = ""
 	}
+	lines = append(lines, l.Lines...)
 
-	text += heading(a, d)
-	if a.Event != "" {
-		text += event(a) + "\n"
+	if showsCall {
+		lines = append(lines, titledQuestion(a))
 	}
+	if a.Rows != nil {
+		lines = append(lines, patients(a, d))
+	}
+	if showsCall && a.Event != "" {
+		lines = append(lines, event(a))
+	}
+
+	text := strings.Join(lines, "\n") + "\n"
 	if learned := effects.Of(a); learned != nil {
 		text += learned.Strongest()
 	}

@@ -3,8 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"slices"
-	"strings"
 
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
@@ -63,24 +61,4 @@ func subject(a analysis.Answer) string {
 	}
 	call, _ := nnetcall.Read(a.Question)
 	return words.Printable(model + " predicts " + cmp.Or(a.Event, call.Outcome.String()))
-}
-
-// Lead rearranges the text of a network's answer, whose first line has the figures, and whose warnings precede the call. The benefit
-// follows those warnings. If --outcome has written the call, the first line says what it predicts, and the call stays only on request.
-func Lead(text string, a analysis.Answer, benefit []string, keepsCall bool) string {
-	lines := strings.Split(text, "\n")
-	at := slices.Index(lines, a.Question)
-	if a.Network == nil || at < 1 { // it has no figures
-		return text
-	}
-	lines = slices.Insert(lines, at, benefit...)
-
-	if call, _ := nnetcall.Read(a.Question); call.IsGenerated() {
-		figures := strings.TrimPrefix(lines[0], cmp.Or(a.Title, "Result"))
-		lines[0] = cmp.Or(Headline(a), subject(a)+figures)
-		lines = slices.DeleteFunc(lines, func(line string) bool {
-			return !keepsCall && (line == a.Question || line == "The event is "+a.Event+".")
-		})
-	}
-	return strings.Join(lines, "\n")
 }

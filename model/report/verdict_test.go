@@ -13,7 +13,7 @@ func TestTheAnswerComesFirstAndOnlyAGeneratedCallIsLeftOut(t *testing.T) {
 	const (
 		generated = `nnet(ill ~ . - days, decay = 1, missing = "typical", simplify = TRUE, tolerant = TRUE, split = "rows")`
 		written   = "nnet(ill ~ age)"
-		figures   = "Question 1: accuracy 0.94, AUC 0.83.\n"
+		figures   = "Question 1: AUC 0.83 (95 % interval 0.79 to 0.86), on 1,898 patients held back for testing.\n"
 		headline  = "A regression predicts ill = yes with an AUC of 0.83 (95 % interval 0.79 to 0.86), on 1,898 patients held back for testing.\n"
 		warning   = "Chur missed much.\n"
 		event     = "\nThe event is ill = yes.\n"
@@ -28,12 +28,13 @@ func TestTheAnswerComesFirstAndOnlyAGeneratedCallIsLeftOut(t *testing.T) {
 	}{
 		{generated, tested, false, headline + warning + "It helped.\n"},
 		{generated, tested, true, headline + warning + "It helped.\n" + generated + event},
-		{generated, nil, false, "A regression predicts ill = yes: accuracy 0.94, AUC 0.83.\n" + warning + "It helped.\n"},
+		{generated, map[string]analysis.Number{"accuracy": 0.94}, false, "A regression predicts ill = yes: accuracy 0.94.\n" + warning + "It helped.\n"},
 		{written, tested, false, figures + warning + "It helped.\n" + written + event},
 	} {
 		a := analysis.Answer{Title: "Question 1", Question: c.call, Glance: c.glance, Network: &result.Network{}}
 		a.Event = "ill = yes"
-		if got := Lead(figures+warning+c.call+event, a, []string{"It helped."}, c.isVerbose); got != c.want {
+		lead := Lead{Lines: []string{"Chur missed much.", "It helped."}, IsHeadline: true, HidesCall: !c.isVerbose}
+		if got := lead.Text(a, nil); got != c.want {
 			t.Errorf("got\n%swant\n%s", got, c.want)
 		}
 	}

@@ -215,8 +215,8 @@ type answersReport struct {
 	Refused  map[string]int    `json:"refused"`
 	Traffic  node.Traffic      `json:"traffic"`
 
-	texts []string
-	home  string
+	text string
+	home string
 }
 
 func (questions) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
@@ -234,17 +234,13 @@ func (questions) report(j *Job, h *node.Hospital, o *Outcome) (Report, error) {
 		return r, nil
 	}
 
-	var err error
-	if r.Answers, err = j.keepAnswers(j.Study, o.State); err != nil {
+	finished, err := j.Finished(j.Study, o.State)
+	if finished.Answers == nil {
 		return nil, err
 	}
+	r.Answers = finished.Answers
 	r.Folder = j.Folder()
-	for _, answer := range r.Answers {
-		r.texts = append(r.texts, report.Text(answer, j.Study.Variables()))
-	}
-
-	missing, err := attendance.Read(j.Home, j.Study)
-	r.texts = append(r.texts, missing.Sentences()...)
+	r.text = results.Text(finished.Page, results.Reader{})
 	return r, errors.Join(err, Unanswered(r.Answers))
 }
 
@@ -265,9 +261,7 @@ func (r *answersReport) Text() string {
 		return ""
 	}
 	var b strings.Builder
-	for _, text := range r.texts {
-		b.WriteString(text + "\n")
-	}
+	b.WriteString(r.text)
 	b.WriteString("Counts below 5 are not shown to readers; the hospitals that take part know the totals.\n")
 	fmt.Fprintf(&b, "The answers are in %s: open index.html there. results.json contains counts below 5: do not pass it on.\n", r.Folder)
 	if slices.ContainsFunc(r.Answers, func(answer analysis.Answer) bool { return answer.Model != nil }) {

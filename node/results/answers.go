@@ -13,7 +13,6 @@ import (
 	"consilium/internal/base/durable"
 	"consilium/internal/base/panics"
 	"consilium/model/analysis"
-	"consilium/model/curve"
 	"consilium/model/effects"
 	"consilium/model/fitted"
 	"consilium/model/report"
@@ -156,7 +155,7 @@ func ForPrograms(p report.Page, exact bool) []ForProgram {
 	all := []ForProgram{}
 	for i, answer := range p.Answers {
 		one := ForProgram{Answer: answer, Model: modelfile.Fitted(answer, p)}
-		one.Text = curve.Annotate(report.Text(answer, p.Dictionary), i+1, p.Trainings)
+		one.Text = report.Lead{Lines: trainingOf(p, i).Omissions()}.Text(answer, p.Dictionary)
 		one.Equation = answer.Model.Equation()
 		one.MethodNote = answer.NoteFacts.OnMethod()
 		one.Interpolated = answer.Intervals

@@ -2,17 +2,13 @@ package results
 
 import (
 	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
-	"time"
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/strict"
 	"consilium/model"
-	"consilium/model/analysis"
 	"consilium/model/fitted"
-	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node/results/modelfile"
 	"consilium/node/study/blob"
@@ -95,12 +91,6 @@ func DemoManifest(folder string, b *trainer.Bundle, d *table.Dictionary, s train
 		}
 	}
 	return durable.WritePrivateJSON(filepath.Join(folder, modelfile.ManifestFile), m)
-}
-
-// Networks writes the models of a study's nnet questions as safetensors, and any other model for predict.
-func Networks(folder string, trainings []analysis.Training) error {
-	page := report.Page{Dictionary: &table.Dictionary{}, When: time.Now()}
-	return errors.Join(modelfile.WriteNetworks(folder, trainings), modelfile.WriteOthers(folder, page, trainings))
 }
 
 // HasTrained reports whether a program trained the model in a folder.

@@ -66,7 +66,7 @@ func TestResultsComeFromTheStoredAnswersAlone(t *testing.T) {
 		require.NoError(t, os.Remove(filepath.Join(folder, "results.json")))
 
 		for exact, want := range map[bool]any{true: 3.0, false: "<5"} {
-			r, err := NewClient(home).Results(t.Context(), shown.Hash, exact)
+			r, err := NewClient(home).Results(t.Context(), shown.Hash, ResultsView{IsExact: exact})
 			require.NoError(t, err)
 			var answers []struct {
 				Rows struct {

@@ -64,12 +64,14 @@ func (c *Client) Files(ctx context.Context, name string) (files map[string][]byt
 }
 
 // Results calls Service.Results.
-func (c *Client) Results(ctx context.Context, name string, exact bool) (results *Results, err error) {
-	path := "/studies/" + url.PathEscape(name) + "/results"
-	if exact {
-		path += "?exact"
+func (c *Client) Results(ctx context.Context, name string, view ResultsView) (results *Results, err error) {
+	query := url.Values{}
+	for key, isSet := range map[string]bool{"exact": view.IsExact, "local": view.IsLocal, "verbose": view.IsVerbose} {
+		if isSet {
+			query.Set(key, "")
+		}
 	}
-	err = c.do(ctx, http.MethodGet, path, nil, &results)
+	err = c.do(ctx, http.MethodGet, "/studies/"+url.PathEscape(name)+"/results?"+query.Encode(), nil, &results)
 	return results, err
 }
 

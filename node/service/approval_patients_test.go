@@ -54,7 +54,7 @@ func TestOnlyItsOwnHospitalLearnsOfValuesOutOfRange(t *testing.T) {
 			// These go to an auditor, and to somebody who asks over ssh.
 			shared, err := resultdir.ListFiles(folder, resultdir.Participants)
 			require.NoError(t, err)
-			answers, err := NewClient(home).Results(t.Context(), shown.Hash, true)
+			answers, err := NewClient(home).Results(t.Context(), shown.Hash, ResultsView{IsExact: true})
 			require.NoError(t, err)
 			text, err := json.Marshal(answers)
 			require.NoError(t, err)

@@ -73,7 +73,7 @@ func TestOnlyItsOwnHospitalLearnsThatAModelDoesNotFit(t *testing.T) {
 				t.Errorf("%s is empty, or differs between hospitals", file.Name)
 			}
 		}
-		answers, err := NewClient(f.Homes[odd]).Results(t.Context(), shown.Hash, true)
+		answers, err := NewClient(f.Homes[odd]).Results(t.Context(), shown.Hash, ResultsView{IsExact: true})
 		require.NoError(t, err)
 		var spec *study.Study
 		f.inBook(odd, func(p *proposal.Study) { spec = p.Spec })

@@ -63,7 +63,7 @@ func testComparison(t *testing.T, question string, stalledRound uint64) {
 		// The files of a home have all that it has sent or received: sums, notices, the record, and the results that it serves.
 		outlets := map[string]string{"the log": log(), "the metrics": f.probe(1, "/metrics").Body.String()}
 		for i, home := range f.Homes {
-			answers, err := NewClient(home).Results(t.Context(), shown.Hash, true)
+			answers, err := NewClient(home).Results(t.Context(), shown.Hash, ResultsView{IsExact: true})
 			require.NoError(t, err)
 			listed, _ := json.Marshal([]any{answers, f.wait(i, "risk", proposal.Finished)})
 			outlets["the answers and the summary of "+home] = string(listed)

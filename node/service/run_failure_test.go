@@ -91,7 +91,7 @@ func TestAPanicEndsTheStudyAndTheNextOneRuns(t *testing.T) {
 		// Three hospitals suffice for this study, so they continue, and the fourth gets the result.
 		f.sameResults(f.approved("at-the-proposer", ""), 0, 1, 2, 3)
 		f.until(1, "at-the-proposer", "has results", func(l Listed) bool { return l.Results != "" })
-		if r, err := f.services[1].Results(t.Context(), "at-the-proposer", false); err != nil || !strings.Contains(r.Text, "H1 was missing") {
+		if r, err := f.services[1].Results(t.Context(), "at-the-proposer", ResultsView{}); err != nil || !strings.Contains(r.Text, "H1 was missing") {
 			t.Errorf("the results are %+v: %v", r, err)
 		}
 	})
@@ -237,7 +237,7 @@ func TestResultsSayWhoWasMissing(t *testing.T) {
 
 		for _, i := range []int{0, 3} {
 			await.Until(t, "the results are there", func() bool { return f.wait(i, "net", proposal.Finished).Results != "" })
-			r, err := f.services[i].Results(t.Context(), "net", false)
+			r, err := f.services[i].Results(t.Context(), "net", ResultsView{})
 			require.NoError(t, err)
 			if said := r.Attendance.Sentences(); len(said) != 1 || !strings.HasPrefix(said[0], "H4 was missing from step 9 on") {
 				t.Errorf("hospital %d: %q", i+1, said)

@@ -54,7 +54,7 @@ func (f *federation) resultsAt(i int, name string) *Results {
 	f.t.Helper()
 	f.wait(i, name, proposal.Finished)
 	return await.State(f.t, "the results are written", func() (*Results, bool) {
-		results, err := NewClient(f.Homes[i]).Results(f.t.Context(), name, false)
+		results, err := NewClient(f.Homes[i]).Results(f.t.Context(), name, ResultsView{})
 		return results, err == nil
 	})
 }

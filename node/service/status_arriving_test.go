@@ -42,7 +42,7 @@ func TestAListingSaysThatResultsAreBeingWritten(t *testing.T) {
 
 		await.Until(t, "H4 writes", func() bool { return f.wait(3, name, proposal.Finished).Saving })
 		time.Sleep(time.Minute)
-		_, err := NewClient(f.Homes[3]).Results(t.Context(), name, false)
+		_, err := NewClient(f.Homes[3]).Results(t.Context(), name, ResultsView{})
 		if l := f.wait(3, name, proposal.Finished); !l.Saving || !strings.Contains(fmt.Sprint(err), "have not arrived here yet") {
 			t.Errorf("saving is %v, and the results fail with: %v", l.Saving, err)
 		}

@@ -33,7 +33,7 @@ type answer struct {
 
 // fetchResult asks a node that holds the results of a study.
 func fetchResult(ctx context.Context, node *standing.Resident, study *service.Listed) (*result, error) {
-	found, err := node.Client().Results(ctx, study.Hash, false)
+	found, err := node.Client().Results(ctx, study.Hash, service.ResultsView{})
 	if err != nil {
 		return nil, err
 	}
@@ -53,9 +53,7 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 		if err != nil {
 			return nil, err
 		}
-		if len(answers) == 0 { // a program or a task has only a report of its training
-			r.Text = curve.Texts(reports)
-		} else if len(reports) == 1 {
+		if len(reports) == 1 {
 			r.gain = describeGain(reports[0])
 		}
 	}

@@ -21,7 +21,7 @@ type Demo struct {
 	Tables *cohort.Cohort
 
 	// EndsWithModel is for a single network. The report's text then ends with its figures, beside those of each hospital alone, and
-	// with what the sums reveal. It leaves the call to the command's first lines.
+	// with what the sums reveal.
 	EndsWithModel bool
 	// Reseeded is the command that trains that network from other initial weights, or "" if it has only one optimum.
 	Reseeded string

@@ -22,6 +22,3 @@ func (f NoteFacts) OnRun(note string) string {
 	}
 	return strings.TrimSpace(note)
 }
-
-// Untested is the sentence of a private model that has learned from all patients.
-const Untested = "No patient was held back for a test."

@@ -128,7 +128,7 @@ func (at Snapshot) setAttendance(r *curve.Report, s *study.Study) {
 	}
 }
 
-// Write writes the models and the curves into a folder. Each file is replaced as a whole.
+// Write writes the models and the curves of a program, or of unfinished networks, into a folder. Each file is replaced as a whole.
 func (s Source) Write(folder string, at Snapshot) error {
 	reports, err := s.Reports(at)
 	if err != nil {

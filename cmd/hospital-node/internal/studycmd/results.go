@@ -20,7 +20,6 @@ import (
 	"consilium/model/curve"
 	"consilium/model/localfit"
 	"consilium/model/outofrange"
-	"consilium/model/report"
 	"consilium/model/table"
 	"consilium/node/results"
 	"consilium/node/service"
@@ -113,7 +112,7 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		return r, err
 	}
 
-	found, err := client.Results(ctx, study.Hash, exact)
+	found, err := client.Results(ctx, study.Hash, service.ResultsView{IsExact: exact, IsLocal: !a.Remote, IsVerbose: a.Verbose})
 	if err != nil {
 		return nil, err
 	}
@@ -126,14 +125,12 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		}
 	}
 
-	answers := decodeAnswers(found.Answers)
-	trainings := belowAnswers(r.Training, answers)
-	a.Printf("%s%s", r.answersText(answers, a.Verbose), curve.Texts(trainings))
-	PrintDetails(a, trainings)
-	for _, answer := range answers {
-		PrintMethod(a, answer.MethodNote, answer.Glance)
+	var answers []json.RawMessage
+	if err := json.Unmarshal(found.Answers, &answers); err != nil {
+		return nil, err
 	}
-	if exact && found.Text != "" { // approvers were promised that printed results suppress them
+	a.Printf("%s", found.Text)
+	if exact && len(answers) > 0 { // approvers were promised that printed results suppress them
 		a.Printf("Printed tables never show counts below 5. With --json, --exact includes them in the answers.\n")
 	}
 
@@ -149,7 +146,7 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		if len(answers) <= 1 && len(r.Training) == 1 && !a.Remote {
 			adviseOnModel(a, f.Home, results.Folder(f.Home, folder), study.Hash)
 		}
-	} else if found.Text == "" {
+	} else if len(answers) == 0 {
 		a.Printf("%s asks no questions: its results are the files in results/%s of the home.\n", study.Name, folder)
 	}
 	return r, nil
@@ -162,26 +159,6 @@ func (r *resultsReport) readLocal(folder string) (err error) {
 	}
 	r.LocalFit, err = localfit.Read(folder)
 	return err
-}
-
-// answersText returns the text of all answers. What only this hospital knows follows the figures of each network.
-func (r *resultsReport) answersText(answers []printedAnswer, isVerbose bool) string {
-	text := r.Results.Text
-	findings := r.LocalFit // they go to the first network
-	for i, a := range answers {
-		if a.Network == nil {
-			continue
-		}
-
-		var benefit []string
-		if at := slices.IndexFunc(r.Training, func(t curve.Report) bool { return t.Question == i+1 }); at >= 0 {
-			benefit = r.Training[at].Benefit()
-		}
-		own := localfit.Annotate(a.Text, "Only for this hospital: the model may not fit your patients.", findings)
-		text = strings.Replace(text, a.Text, report.Lead(own, a.Answer, benefit, isVerbose), 1)
-		findings = nil
-	}
-	return text
 }
 
 // awaitTraining is readTraining for all rounds. It waits a moment for the baseline of a finished network, which a hospital that has
@@ -209,29 +186,6 @@ func adviseOnModel(a *cli.App, home, folder, hash string) {
 // hasModel reports whether a folder of results has a model of a program or a question.
 func hasModel(folder string) bool {
 	return results.HasTrained(folder) || cli.IsRegularFile(filepath.Join(folder, "model-1.json"))
-}
-
-// printedAnswer is the part of a results.ForProgram that decides what follows its text.
-type printedAnswer struct {
-	analysis.Answer
-	Text       string
-	MethodNote string `json:"method_note"`
-}
-
-func decodeAnswers(encoded json.RawMessage) (answers []printedAnswer) {
-	_ = json.Unmarshal(encoded, &answers) // without them the reports stay whole
-	return answers
-}
-
-// belowAnswers shortens the report of each network that has an answer, so that nothing is said twice.
-func belowAnswers(reports []curve.Report, answers []printedAnswer) []curve.Report {
-	reports = slices.Clone(reports)
-	for i, r := range reports {
-		if at := r.Question - 1; at >= 0 && at < len(answers) && answers[at].Refused == "" {
-			reports[i] = r.BelowAnswer(answers[at].Text)
-		}
-	}
-	return reports
 }
 
 // unfinishedError returns why a study has no results, with the kind of error that clients tell apart, or nil if it has finished.
@@ -317,22 +271,6 @@ func (f *Flags) deadline() <-chan time.Time {
 		return nil
 	}
 	return time.After(f.timeout)
-}
-
-// PrintMethod prints, with --verbose, what the text of an answer leaves out: a part of its note, and the bounds of its AUC.
-func PrintMethod(a *cli.App, method string, glance map[string]analysis.Number) {
-	if !a.Verbose {
-		return
-	}
-	if method != "" {
-		a.Printf("\n%s\n", method)
-	}
-
-	low, hasBounds := glance["auc.bound.low"]
-	if _, hasInterval := glance["auc.conf.low"]; hasBounds && hasInterval {
-		auc := curve.AUC{Metric: "auc", Bounds: [2]float64{float64(low), float64(glance["auc.bound.high"])}}
-		a.Printf("\n%s\n", auc.DescribeBounds())
-	}
 }
 
 // PrintDetails prints, with --verbose, what the text of trainings leaves out.
