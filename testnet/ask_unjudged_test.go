@@ -17,8 +17,9 @@ func TestADemoSaysWhichNetworkWasNotJudged(t *testing.T) {
 	r, err := askNodes(t, asking(t, "synthetic", network+")", network+", test = 0)"), Options{})
 	require.NoError(t, err)
 
-	text := r.Text(nil)
-	if strings.Count(text, curve.NotCompared) != 1 || !strings.Contains(text, "Question 2. "+curve.NotCompared) {
+	text := r.Text(false)
+	second := strings.LastIndex(text, "Question 2\n") // the title of its training
+	if strings.Count(text, curve.NotCompared) != 1 || second < 0 || !strings.Contains(text[second:], curve.NotCompared) {
 		t.Errorf("want %q for the second question alone, in\n%s", curve.NotCompared, text)
 	}
 }

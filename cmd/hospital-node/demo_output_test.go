@@ -18,9 +18,9 @@ func TestAProgramsOutputIsShownOnlyOnRequest(t *testing.T) {
 	} {
 		var stdout, stderr strings.Builder
 		o := &programOutput{app: &cli.App{Stdout: &stdout, Stderr: &stderr, Verbose: c.isVerbose}}
-		o.printWhereItIs(&design{out: c.out}) // a silent program gets no line
+		o.printWhereItIs(&design{traits: demoCommand, out: c.out}) // a silent program gets no line
 		o.show("bern", "age 71\ndone\n")
-		o.printWhereItIs(&design{out: c.out})
+		o.printWhereItIs(&design{traits: demoCommand, out: c.out})
 
 		if stderr.String() != c.want || stdout.Len() > 0 {
 			t.Errorf("%+v: got %q on standard error, and %q as the result", c, &stderr, &stdout)

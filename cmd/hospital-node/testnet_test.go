@@ -300,7 +300,7 @@ func TestTestnetWithItsOwnFiles(t *testing.T) {
 }
 
 func TestOnlyAPersonsOutcomeIsSlowedDown(t *testing.T) {
-	f := &upFlags{design: design{kind: outcomeKind}}
+	f := &upFlags{design: design{traits: upCommand, kind: outcomeKind}}
 	f.Settings.GeneratedName = "readmitted-1"
 	if person, script := f.watchedStudy(true), f.watchedStudy(false); person != "readmitted-1" || script != "" {
 		t.Errorf("%q is slowed down for a person, and %q for a script", person, script)

@@ -146,7 +146,7 @@ func TestAllFormsHaveTheSameEquation(t *testing.T) {
 	}
 
 	a.Model.Network.Hidden = []int{1}
-	if text := EquationText(a); text != "" {
+	if text := equationText(a); text != "" {
 		t.Errorf("a network with a hidden layer has the equation %s", text)
 	}
 }
