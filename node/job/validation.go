@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"consilium/internal/base/durable"
@@ -29,7 +30,7 @@ import (
 func (p Place) writeValidation(folder string, s *study.Study) {
 	err := os.RemoveAll(filepath.Join(folder, validation.File)) // an earlier study that was run by hand may have had the same folder
 	if err == nil && s.Asks() && s.Helps(p.Roster.Name(p.Self)) {
-		err = validate(context.Background(), p.Home, folder)
+		err = saveValidation(context.Background(), p.Home, folder)
 	}
 	if err != nil && p.Logger != nil { // the error may describe the table
 		p.Logger.Warn("the model's scores on this hospital's patients could not be computed or saved", "study", s.Name)
@@ -45,7 +46,7 @@ func RenewValidations(ctx context.Context, home string) (renewed []string, err e
 		if saved, _ := validation.Read(folder); saved == nil || strings.HasPrefix(entry.Name(), ".") { // the node is still filling a hidden one
 			continue
 		}
-		if failure := validate(ctx, home, folder); failure != nil {
+		if failure := saveValidation(ctx, home, folder); failure != nil {
 			err = errors.Join(err, failure)
 		} else {
 			renewed = append(renewed, entry.Name())
@@ -54,24 +55,21 @@ func RenewValidations(ctx context.Context, home string) (renewed []string, err e
 	return renewed, err
 }
 
-// validate writes [validation.File], unless the folder has no model that can be scored.
-func validate(ctx context.Context, home, folder string) error {
-	models, err := readScorable(folder)
-	if models == nil || err != nil {
+// saveValidation writes [validation.File], unless the folder has no model that can be scored.
+func saveValidation(ctx context.Context, home, folder string) error {
+	models, err := readModels(folder)
+	if err != nil {
 		return err
 	}
 
-	lines := []string{"This member has imported no table. After `hospital-node data add FILE`, the model is validated on its patients."}
-	if current, found := tables.Latest(home); found {
-		err = panics.Catch(func() error { lines = describeValidation(ctx, models, current); return ctx.Err() })
-	}
-	if err != nil {
+	var lines []string
+	if err := panics.Catch(func() error { lines = Validate(ctx, home, models); return ctx.Err() }); err != nil || lines == nil {
 		return err
 	}
 	return durable.WriteFile(filepath.Join(folder, validation.File), []byte(strings.Join(lines, "\n")+"\n"), 0o600)
 }
 
-func readScorable(folder string) (models []*fitted.Model, err error) {
+func readModels(folder string) (models []*fitted.Model, err error) {
 	files, err := resultdir.ListFiles(folder, resultdir.Readers)
 	for _, f := range files {
 		if isModel, _ := filepath.Match("model-*.json", f.Name); !isModel {
@@ -85,14 +83,23 @@ func readScorable(folder string) (models []*fitted.Model, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if validation.Covers(m) {
-			models = append(models, m)
-		}
+		models = append(models, m)
 	}
 	return models, err
 }
 
-func describeValidation(ctx context.Context, models []*fitted.Model, t tables.Table) []string {
+// Validate returns lines with the scores of some models on the current table of a helper's home, or with why there are none. It skips a
+// model that is nil or that predict does not score, and returns nil if no other is left.
+func Validate(ctx context.Context, home string, models []*fitted.Model) []string {
+	models = slices.DeleteFunc(slices.Clone(models), func(m *fitted.Model) bool { return m == nil || !validation.Covers(m) })
+	if len(models) == 0 {
+		return nil
+	}
+	t, found := tables.Latest(home)
+	if !found {
+		return []string{"This member has imported no table. After `hospital-node data add FILE`, the model is validated on its patients."}
+	}
+
 	lines := []string{"Validation on " + tables.Describe(t) + ", which had no part in the training."}
 	isScored := false
 	for _, m := range models {
@@ -106,7 +113,7 @@ func describeValidation(ctx context.Context, models []*fitted.Model, t tables.Ta
 
 	switch {
 	case !isScored:
-		return append(lines, "The study is not affected. `hospital-node data add` validates again, with a corrected table or table.toml.")
+		return append(lines, "The study is not affected. Correct the table or its table.toml, and `hospital-node data add` validates again.")
 	case models[0].Privacy != nil:
 		return append(lines, "These figures are exact, and epsilon does not cover them. The node sends them to nobody.")
 	}
@@ -122,7 +129,7 @@ func describeScore(ctx context.Context, m *fitted.Model, t tables.Table) (lines 
 	score, inputs, err := validation.OfTable(ctx, m, mapping)
 	switch {
 	case err != nil:
-		return []string{fmt.Sprintf("There are no figures, because the table does not fit the model: %v", err)}, false
+		return []string{fmt.Sprintf("There are no figures, because the table does not fit. %v", err)}, false
 	case score == nil:
 		return []string{"There are no figures, because the table has no column for the outcome " + words.Printable(validation.NameOutcome(m)) +
 			". A table.toml can name or compute one."}, false

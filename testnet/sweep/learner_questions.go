@@ -22,14 +22,13 @@ type Questions struct {
 	works   []rounds.Work // of each member
 	ask     analysis.Together
 	tables  []*table.Table
-	helpers int             // how many of the last members have no patients
 	network int             // its index among the questions, or −1
 	scores  map[int]*Scores // by round of training
 }
 
-// NewQuestions returns the Learner of the work that the members' nodes would do. The last of them may be helpers.
-func NewQuestions(works []rounds.Work, helpers int) *Questions {
-	q := &Questions{works: works, helpers: helpers, scores: map[int]*Scores{}}
+// NewQuestions returns the Learner of the work that the members' nodes would do.
+func NewQuestions(works []rounds.Work) *Questions {
+	q := &Questions{works: works, scores: map[int]*Scores{}}
 	for _, w := range works {
 		_, rows := rounds.NetworkInput(w)
 		q.tables = append(q.tables, rows)
@@ -129,7 +128,8 @@ func (q *Questions) Baselines(ctx context.Context) (*Baselines, error) {
 	if q.network < 0 {
 		return nil, nil
 	}
-	found, err := reference.CompareNetwork(ctx, q.ask[q.network:q.network+1], q.tables[:len(q.tables)-q.helpers])
+	withPatients := slices.DeleteFunc(slices.Clone(q.tables), func(t *table.Table) bool { return t.Rows == 0 }) // a helper need not be last
+	found, err := reference.CompareNetwork(ctx, q.ask[q.network:q.network+1], withPatients)
 	if found == nil || err != nil {
 		return nil, err
 	}

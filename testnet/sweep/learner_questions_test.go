@@ -15,7 +15,7 @@ func exactQuestions(ask analysis.Together, tables []*table.Table) *Questions {
 	for _, rows := range tables {
 		works = append(works, rounds.Questions{Ask: ask, Rows: rows, Hospitals: len(tables)})
 	}
-	return NewQuestions(works, 0)
+	return NewQuestions(works)
 }
 
 func TestAHospitalAloneIsTrainedAsAtItsNode(t *testing.T) {
@@ -25,7 +25,8 @@ func TestAHospitalAloneIsTrainedAsAtItsNode(t *testing.T) {
 	require.NoError(t, err)
 
 	network, tables := analysis.Together{q}.Baseline(), c.Tables[:2]
-	b, err := exactQuestions(analysis.Together{q}, tables).Baselines(t.Context())
+	withHelper := []*table.Table{tables[0], table.Empty(c.Dictionary), tables[1]}
+	b, err := exactQuestions(analysis.Together{q}, withHelper).Baselines(t.Context())
 	require.NoError(t, err)
 	for i, rows := range tables {
 		want := network.EvaluatePooled(network.TrainAlone(t.Context(), rows), tables...)[0].Metrics[aucMetric]

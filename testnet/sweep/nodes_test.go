@@ -140,7 +140,7 @@ analysis = {net = "nnet(disease ~ age + chol + thalach, hidden = 1000, rounds = 
 	for i, rows := range c.Tables {
 		works = append(works, rounds.PrivateNetwork{Network: network.For(i+1, [32]byte{}), Rows: rows})
 	}
-	recorder := &sumRecorder{Learner: NewQuestions(works, 0)}
+	recorder := &sumRecorder{Learner: NewQuestions(works)}
 	f.Learner = recorder
 	return f.trace(t, "north,15,1h\n"), recorder
 }
