@@ -44,7 +44,7 @@ func TestAHelperReadsTheFiguresOfPredictAndHandsOutNone(t *testing.T) {
 	// Each import renews the validation.
 	for _, c := range []struct{ rows, want string }{
 		{strings.Replace(rows, "readmitted", "colour", 1), "no column for the outcome readmitted"},
-		{strings.Replace(rows, "age,", "weight,", 1), "the table does not fit the model"},
+		{strings.Replace(rows, "age,", "weight,", 1), "age: no column has this name"},
 		{strings.ReplaceAll(rows, ",yes\n", ",no\n") + strings.Repeat("70,male,never,27,6,141,65,50,140,11,yes\n", 4), "needs 5 patients"},
 		{rows, predicted},
 	} {
