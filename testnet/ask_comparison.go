@@ -7,8 +7,15 @@ import (
 	"math"
 	"strings"
 
+	"consilium/internal/base/words"
+	"consilium/model/analysis"
 	"consilium/model/curve"
+	"consilium/model/fitted"
 	"consilium/model/localfit"
+	"consilium/model/report"
+	"consilium/node/job"
+	"consilium/node/results/modelfile"
+	"consilium/node/tables"
 	"consilium/testnet/cohort"
 	"consilium/testnet/comparison"
 	"consilium/testnet/reference"
@@ -98,4 +105,16 @@ func checkLocalFit(r *AskReport, c *cohort.Cohort) (lines []string) {
 	}
 	const heading = "The model may not fit every hospital. In a study, each sees only its own findings."
 	return localfit.Under(heading, append(lines, localfit.Advice(r.Noise)...))
+}
+
+// validateAtHelpers returns what each helper with a table would read about the models.
+func (s *scenario) validateAtHelpers(ctx context.Context, page report.Page) (lines []string) {
+	models := convert(page.Answers, func(a analysis.Answer) *fitted.Model { return modelfile.Fitted(a, page) })
+	for _, j := range s.jobs {
+		if j.Helps() && !tables.None(j.Home) {
+			found := strings.FieldsFunc(strings.Join(job.Validate(ctx, j.Home, models), "\n"), func(r rune) bool { return r == '\n' })
+			lines = append(lines, localfit.Under("Only for "+words.Name(j.Roster.Name(j.Self))+":", found)...)
+		}
+	}
+	return lines
 }

@@ -16,7 +16,7 @@ func (r *AskReport) Text(isVerbose bool) string {
 	if r.comparison.Rows == nil {
 		text += "Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n"
 	}
-	return text + r.runText() + r.closingTable() + paragraph(r.caveat)
+	return text + r.runText() + r.closingTable() + paragraph(strings.Join(r.validation, "\n")) + paragraph(r.caveat)
 }
 
 // resultsText leaves out the hospitals' own curves, whose columns would not fit a terminal.
