@@ -46,8 +46,8 @@ func (d *design) makeOutcomePrivate() error {
 	}
 
 	var needsExact []string
-	if strings.HasPrefix(outcome.Term(d.outcome, nil), "Surv(") {
-		needsExact = append(needsExact, "Surv()")
+	if strings.HasPrefix(outcome.Term(d.outcome, nil), "Surv(") && d.model == "mlp" {
+		needsExact = append(needsExact, "--model mlp for a survival time")
 	}
 	for _, name := range []string{"reveal", "rounds", "rate", "decay", "test-fraction"} {
 		if d.given(name) {

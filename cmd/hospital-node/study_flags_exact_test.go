@@ -34,12 +34,12 @@ func TestOutcomeIsPrivateUnlessItSaysExact(t *testing.T) {
 
 func TestWhatNeedsExactSumsIsRefusedByName(t *testing.T) {
 	for command, tables := range studyCommands {
-		for _, flags := range []string{"--rounds 5", "--rate 0.1", "--decay 2", "--test-fraction 0", "--reveal answer", "Surv"} {
+		for _, flags := range []string{"--rounds 5", "--rate 0.1", "--decay 2", "--test-fraction 0", "--reveal answer", "--model mlp"} {
 			name := strings.Fields(flags)[0]
 			if command == sweepCommand && name == "--reveal" { // which no sweep has
 				continue
 			}
-			line := tables + "--outcome y " + strings.Replace(flags, "Surv", "--outcome 'Surv(t, y)'", 1)
+			line := tables + "--outcome y " + strings.Replace(flags, "mlp", "mlp --outcome 'Surv(t, y)'", 1)
 
 			for _, choice := range []string{"", " --privacy 3"} {
 				_, _, err := parseDesign(t, command, line+choice)

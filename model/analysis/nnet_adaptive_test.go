@@ -182,7 +182,7 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 	}
 	own := tables[0].Select(func(row int) bool { return row < 12 })
 
-	for _, call := range adaptiveCalls {
+	for _, call := range append(slices.Clone(adaptiveCalls), "nnet(Surv(cost, died)"+adaptiveInputs+")") {
 		random := rand.New(rand.NewPCG(seed, 1))
 		n := privateNetwork(t, rangeless, call, epsilon, hospitals)
 		_, limit := n.Size()

@@ -50,6 +50,9 @@ type Comparison struct {
 // Compare returns the figures of both models, for [Report.SetAlone].
 func Compare(joint, alone Scored) Own {
 	own := Own{Points: []Point{joint.Point}, Alone: maps.Clone(alone.Metrics)}
+	if alone.Scarcer < minOfEachLabel {
+		delete(own.Alone, "concordance")
+	}
 	if len(joint.Labels) == 0 || !slices.Equal(joint.Labels, alone.Labels) {
 		return own
 	}
@@ -200,6 +203,9 @@ const leastRelativeGain = 0.02
 func (r Report) compareErrors() []string {
 	if len(r.Own) != 1 || r.Question == 0 {
 		return nil
+	}
+	if slices.Contains(r.Estimated, "concordance") && r.Own[0].Alone != nil {
+		return r.compareConcordances()
 	}
 	own, name := r.Own[0], words.Name(r.Own[0].Hospital)
 	metric, label := "loss", "a loss"

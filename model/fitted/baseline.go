@@ -77,7 +77,8 @@ func (b *Baseline) at(time float64) (low, hazard, high float64) {
 func (m *Model) Risk(t *table.Table, time float64) ([]float64, error) {
 	b := m.Baseline
 	if b == nil {
-		return nil, errors.New("the model has no baseline hazard: only coxph and crr without any strata and without imputation have one")
+		return nil, errors.New("the model has no baseline hazard: only coxph and crr without any strata and without imputation have one, " +
+			"and a private --outcome 'Surv(…)'")
 	}
 	if !b.covers(time) {
 		return nil, fmt.Errorf("the baseline hazard is known for %s from 0 to %v, and too few patients were followed for longer: "+

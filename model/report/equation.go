@@ -26,6 +26,9 @@ func equationOf(a analysis.Answer) *equation {
 	}
 
 	shown := &equation{Grid: equationGrid(e, a.Model.Dictionary), Rules: equationRules(e, a.Model)}
+	if a.Model.Baseline != nil {
+		shown.addSurvival(e, a.Model)
+	}
 	for _, texts := range append([][]string{shown.Rules}, shown.Grid...) {
 		for i := range texts {
 			texts[i] = strings.Map(visible, texts[i])

@@ -155,6 +155,9 @@ func calibrationFigure(a analysis.Answer) (*drawn, error) {
 		OnPage: true,
 		Curves: []figure.Curve{groups, {Name: "as predicted", X: []float64{0, top}, Y: []float64{0, top}, Style: figure.Dashed, Colour: 8}},
 	}
+	if _, isSurvival := a.Glance["concordance"]; isSurvival {
+		f.X, f.Y = "share expected to have the event while followed", "share who had the event"
+	}
 	return draw(f, "Calibration: probabilities that the model gives, and how many had the outcome.",
 		"Calibration: each dot is a group of patients. On the dashed line the model's probabilities are right.")
 }

@@ -467,6 +467,9 @@ func listGlance(a analysis.Answer) (list []string) {
 				}
 				value += aucLimits(a.Glance)
 			}
+			if low, has := a.Glance["concordance.conf.low"]; has && g.name == "concordance" {
+				value = fmt.Sprintf("%s (95 %% interval %s to %s)", fixed(x, 2), fixed(low, 2), fixed(a.Glance["concordance.conf.high"], 2))
+			}
 			if g.name == "p.value" {
 				value = probability(x)
 			}

@@ -86,8 +86,8 @@ func readCells(t *testing.T, text []byte) (header []string, rows [][]string) {
 
 func (k task) read(t *testing.T) cohort { return k.readRows(t, false) }
 
-// readRows keeps a patient's further rows on request, and then the patients' column.
-func (k task) readRows(t *testing.T, keepsAll bool) (c cohort) {
+// readRows keeps a patient's further rows on request, and then the patients' column. It also keeps the named columns.
+func (k task) readRows(t *testing.T, keepsAll bool, kept ...string) (c cohort) {
 	file := filepath.Join(os.Getenv("CONSILIUM_DATA"), "centres", k.source+".csv.xz")
 	if _, err := os.Stat(file); err != nil {
 		t.Skipf("no real table here: docs/reference/performance.md names the source of %s", file)
@@ -106,7 +106,7 @@ func (k task) readRows(t *testing.T, keepsAll bool) (c cohort) {
 	}
 	var inputs []int
 	for j, name := range header {
-		if isInput(j) || keepsAll && s.patient != "" && j == patient {
+		if isInput(j) || slices.Contains(kept, name) || keepsAll && s.patient != "" && j == patient {
 			inputs = append(inputs, j)
 			c.header = append(c.header, name)
 		}

@@ -4,6 +4,7 @@ package reference_test
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/csv"
 	"fmt"
@@ -47,7 +48,7 @@ type reading struct {
 // read drafts a dictionary, and reads all hospitals by it. A private draft stems from the proposer alone. An exact one has seen all
 // tables, so that its ranges cost the baseline no value.
 func (c cohort) read(t *testing.T, r outcome.Request) reading {
-	r.Term, r.Inputs = "y", c.header[:len(c.header)-1]
+	r.Term, r.Inputs = cmp.Or(r.Term, "y"), c.header[:len(c.header)-1]
 	if !r.IsPrivate {
 		r.Options = []nnetcall.Option{{Name: "test", Value: "0"}}
 	}

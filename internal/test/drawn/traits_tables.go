@@ -230,11 +230,7 @@ func approximate(flags ...string) trait {
 	}
 }
 
-func privacy(w *World) {
-	if w.Kind != Survival { // which is refused
-		approximate("--privacy", "8")(w)
-	}
-}
+func privacy(w *World) { approximate("--privacy", "8")(w) }
 
 // strayOutcomes is privacy, with eight cells of the proposer's binary outcome that are neither of its values.
 func strayOutcomes(w *World) {

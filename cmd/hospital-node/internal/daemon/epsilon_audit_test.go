@@ -36,10 +36,12 @@ const (
 	canaryAt        = 1   // the index of its hospital, whose last rows it has
 	canaryRows      = 20
 	canaryWard      = "aviary"
+	auditedSurvival = "Surv(days, ill)"
 )
 
 // epsilonAudit has the totals of some trainings.
 type epsilonAudit struct {
+	outcome   string
 	trainings int
 	shift     float64 // squared, over the number of hospitals whose noise hides it
 	noise     float64 // squared
@@ -62,8 +64,15 @@ func TestNoOutlandishPatientShiftsTheOpenedSumsByMoreThanEpsilonAllows(t *testin
 	if long.Run() {
 		trainings = 20
 	}
+	t.Run("classes", func(t *testing.T) { auditEpsilon(t, "ill", trainings) })
+	t.Run("survival", func(t *testing.T) {
+		long.SkipIfShort(t)
+		auditEpsilon(t, auditedSurvival, trainings)
+	})
+}
 
-	var a epsilonAudit
+func auditEpsilon(t *testing.T, outcome string, trainings int) {
+	a := epsilonAudit{outcome: outcome}
 	for i := range trainings {
 		simulate(t, 4, func(t *testing.T, f *federation) { a.train(f, uint64(i)) })
 	}
@@ -78,8 +87,12 @@ func TestNoOutlandishPatientShiftsTheOpenedSumsByMoreThanEpsilonAllows(t *testin
 // train adds a training to the audit. If the seed is odd, the last hospital leaves it: with seed 1 before the count, so that it misses
 // each kind of sum, and with higher ones later.
 func (a *epsilonAudit) train(f *federation, seed uint64) {
-	call := "nnet(ill ~ ., adaptive = TRUE, revision = 5" + []string{")", ", hidden = 8)"}[(seed+1)/2%2]
-	neighbour := f.addAuditedTables(seed)
+	hasTimes := a.outcome == auditedSurvival
+	call := "nnet(" + a.outcome + " ~ ., adaptive = TRUE, revision = 5)"
+	if !hasTimes && (seed+1)/2%2 == 1 {
+		call = strings.TrimSuffix(call, ")") + ", hidden = 8)"
+	}
+	neighbour := f.addAuditedTables(seed, hasTimes)
 
 	var mu sync.Mutex
 	configs := map[*member]rounds.Config{}
@@ -133,14 +146,20 @@ func (a *epsilonAudit) train(f *federation, seed uint64) {
 
 // addAuditedTables gives the hospitals patients whose outcome follows two inputs. The canary lies beyond every cutoff, and has the
 // outcome that the model least expects. It has many rows under a header that says nothing, and a decimal point where the others have
-// one between thousands. The result is the file of its hospital without it.
-func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
+// one between thousands. With times, it outlives all others. The result is the file of its hospital without it.
+func (f *federation) addAuditedTables(seed uint64, hasTimes bool) (neighbour string) {
 	f.dictionary = "[variable]\nill = { label = 'ill', levels = ['false', 'true'] }\n"
 	f.dictionary += "ward = { label = 'ward', levels = ['east', 'west'] }\n"
 	head := "who;age;ward;"
 	for j := range auditedInputs {
 		f.dictionary += fmt.Sprintf("x%d = { label = 'input %[1]d', range = [-4294967296, 4294967296] }\n", j)
 		head += fmt.Sprintf("x%d;", j)
+	}
+
+	days := func(any) string { return "" }
+	if hasTimes {
+		f.dictionary += "days = { label = 'days', range = [-4294967296, 4294967296] }\n"
+		days = func(cell any) string { return fmt.Sprint(cell, ";") }
 	}
 
 	write := func(text string) (file string) {
@@ -151,7 +170,7 @@ func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
 
 	random := rand.New(rand.NewPCG(seed, 0))
 	for i, m := range f.members {
-		text := head + "ill\n"
+		text := head + days("days") + "ill\n"
 		for patient := range auditedPatients {
 			text += fmt.Sprintf("k%d;%d;%s;", patient, 20+patient*37%70, []string{"east", "west", "north"}[min(i+1, 2*(patient%4))%3])
 			score := 1.8 * random.NormFloat64()
@@ -166,11 +185,12 @@ func (f *federation) addAuditedTables(seed uint64) (neighbour string) {
 					score += x
 				}
 			}
-			text += fmt.Sprintln(score > 0)
+			text += days(int(400/(1+math.Exp(score)))) + fmt.Sprintln(score > 0)
 		}
 		if i == canaryAt {
 			neighbour = write(text)
-			text += strings.Repeat("canary;60;"+canaryWard+";123456789.5;"+strings.Repeat("123456789,5;", auditedInputs-1)+"false\n", canaryRows)
+			inputs := "canary;60;" + canaryWard + ";123456789.5;" + strings.Repeat("123456789,5;", auditedInputs-1)
+			text += strings.Repeat(inputs+days(123456789)+"false\n", canaryRows)
 		}
 
 		_, err := tables.Add(f.t.Context(), m.dir, write(text))

@@ -27,7 +27,7 @@ const (
 // Ranking reports false if the check has not measured the model, or has kept no histogram.
 func (f Fit) Ranking() (Ranking, bool) {
 	h, isStored := f.storedHistogram()
-	if !isStored || !f.isAfter(checkStage) || f.Classes != 2 || f.Quality.AUC <= 0 || f.Quality.AUC > 1 {
+	if !isStored || !f.isAfter(checkStage) || f.Classes != 2 || f.isSurvival() || f.Quality.AUC <= 0 || f.Quality.AUC > 1 {
 		return Ranking{}, false
 	}
 

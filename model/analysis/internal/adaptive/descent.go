@@ -43,6 +43,11 @@ func (f Fit) family() family {
 		return family{curvature: 1, clip: 0.8, largest: 2, firstBound: 0.8, firstVariance: 0.5}
 	}
 
+	if f.isSurvival() {
+		events := f.eventShare()
+		return family{curvature: max(events, 0.1), clip: 1, largest: 1 + events, firstBound: 1, firstVariance: events * (1 - float64(events/2))}
+	}
+
 	shares := num.Multiple(1/num.Sum(f.classes), f.classes)
 	commonest := slices.Max(shares)
 	if f.Classes == 2 {
@@ -62,10 +67,10 @@ func (f Fit) family() family {
 
 // constantScores returns the scores of the best constant model.
 func (f Fit) constantScores() (scores []float64) {
-	switch f.Classes {
-	case 1:
+	switch {
+	case f.scalesOutcome():
 		return []float64{0}
-	case 2:
+	case f.Classes == 2:
 		return []float64{num.Log(f.classes[1] / f.classes[0])}
 	}
 
@@ -83,12 +88,12 @@ func scoresOf(weights, x []float64) (scores []float64) {
 	return scores
 }
 
-// means applies the inverse link function.
+// means applies the inverse link function. The score of a survival time stays, since what it expects depends on the row's time.
 func (f Fit) means(scores []float64) []float64 {
-	switch f.Classes {
-	case 1:
+	switch {
+	case f.scalesOutcome():
 		return scores
-	case 2:
+	case f.Classes == 2:
 		return []float64{sigmoid(scores[0])}
 	}
 
@@ -102,6 +107,10 @@ func (f Fit) means(scores []float64) []float64 {
 
 // residuals returns the derivatives of a row's loss by its scores.
 func (f Fit) residuals(means, row []float64) []float64 {
+	if f.isSurvival() {
+		return []float64{num.Sum(f.intervalResiduals(means[0], row))}
+	}
+
 	target := f.target(row)
 	if f.outputs() == 1 {
 		return []float64{means[0] - target}
@@ -154,7 +163,12 @@ func (f Fit) gradient() Sum {
 		}
 		next.descend(f.Step(), whitening, ahead, r)
 	}
-	return Sum{Length: len(ahead), bound: slopesBound * math.Sqrt(1+interceptWeight*interceptWeight), vector: vector, learn: learn}
+	sum := Sum{Length: len(ahead), bound: slopesBound * math.Sqrt(1+interceptWeight*interceptWeight), vector: vector, learn: learn}
+	if f.isSurvival() {
+		weights := whitening.Solve(ahead)
+		return f.withBaseline(sum, func(row []float64) float64 { return cholesky.Dot(weights, f.design(row)) })
+	}
+	return sum
 }
 
 // slopesFactor returns the factor by which the gradient of a whitened row's slopes is shortened to a bound.

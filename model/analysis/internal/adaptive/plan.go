@@ -10,6 +10,7 @@ const (
 	nominationStage
 	surveyStage
 	scalesStage
+	timesStage
 	relevanceStage
 	partnersStage
 	shapesStage
@@ -30,8 +31,8 @@ const (
 
 // percents has the percentage of ρ for all sums of a stage together. The gradients get what a problem's other stages leave.
 var percents = [endStage]int{
-	countStage: 1, nominationStage: 3, surveyStage: 10, scalesStage: 7, relevanceStage: 12, partnersStage: 3, shapesStage: 12, centresStage: 1,
-	momentsStage: 4, checkStage: 7, meanStage: 3,
+	countStage: 1, nominationStage: 3, surveyStage: 10, scalesStage: 7, timesStage: 4, relevanceStage: 12, partnersStage: 3, shapesStage: 12,
+	centresStage: 1, momentsStage: 4, checkStage: 7, meanStage: 3,
 }
 
 // sumsOf returns the number of a stage's sums.
@@ -44,6 +45,8 @@ func (p Problem) sumsOf(s stage) int {
 	case p.IsPlain() && (s >= relevanceStage && s <= centresStage || s == meanStage):
 		return 0
 	case (s == shapesStage || s == centresStage) && p.Curves == 0, s == meanStage && !p.isLinear() && !p.isCurrent():
+		return 0
+	case s == timesStage && !p.isSurvival(), s == meanStage && p.isSurvival():
 		return 0
 	case s == nominationStage && (!p.isCurrent() || p.categories() == 0):
 		return 0

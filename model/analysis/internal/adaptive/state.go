@@ -20,6 +20,10 @@ const (
 	keyNumbers   = "adaptive numbers"
 	keyLevels    = "adaptive levels"
 	keyWindows   = "adaptive windows"
+	keyEnds      = "adaptive interval ends"
+	keyEvents    = "adaptive interval events"
+	keyRises     = "adaptive rises"
+	keyLateRises = "adaptive late rises"
 	keyRelevance = "adaptive relevance"
 	keyWidths    = "adaptive widths"
 	keyShapes    = "adaptive shapes"
@@ -48,6 +52,7 @@ func (f *Fit) vectors() map[string]*[]float64 {
 	return map[string]*[]float64{
 		keyClasses: &f.classes, keyMoments: &f.moments, keyIterate: &f.iterate, keyVelocity: &f.velocity, keyAverage: &f.average,
 		keyWeights: &f.weights, keyWindows: &f.windows, keyRelevance: &f.relevance, keyWidths: &f.widths, keyHistogram: &f.histogram,
+		keyEnds: &f.baseline.ends, keyEvents: &f.baseline.events, keyRises: &f.baseline.rises, keyLateRises: &f.baseline.late,
 	}
 }
 
@@ -214,10 +219,12 @@ func (f Fit) isComplete() bool {
 		return true
 	case f.stage() == nominationStage && f.added != nil, f.isCurrent() && f.Features() > maxFeatures:
 		return false
-	case f.isAfter(surveyStage) && (hasOutcome != f.isLinear() || f.Features() == 0 || f.cutoff <= 0):
+	case f.isAfter(surveyStage) && (hasOutcome != f.scalesOutcome() || f.Features() == 0 || f.cutoff <= 0):
 		return false
 	case f.stage() == scalesStage && !f.IsPlain():
 		return f.numbers != nil && len(f.windows) == (f.Number-f.first(scalesStage))*len(f.numbers)*windowFields
+	case f.isSurvival() && f.isAfter(timesStage) && !f.baseline.isValid():
+		return false
 	case f.isAfter(relevanceStage) && (len(f.widths) != f.Features() || len(f.relevance) != f.Features() || slices.Min(f.relevance) < 0):
 		return false
 	case f.stage() == shapesStage:

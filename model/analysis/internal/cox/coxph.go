@@ -66,19 +66,8 @@ func coxph(c rcall.Call) (*engine.Spec, error) {
 	if p.Outcome, err = survival.ReadSurv(c, left); err != nil {
 		return nil, err
 	}
-	p.competing = isOneOfSeveralCauses(c.Dictionary, p.Event)
+	p.competing = p.HasOtherCauses(c.Dictionary)
 	return p.newSpec(rcall.Options{Call: c, Example: example}, right)
-}
-
-// isOneOfSeveralCauses reports whether an event is one value of a variable that has at least two more, as outcome == "relapse" is.
-func isOneOfSeveralCauses(d *table.Dictionary, event *table.Variable) bool {
-	return event.Value != nil && event.Value.Find(func(e formula.Expr) bool {
-		if e.Kind != formula.Operator || e.Text != "==" || len(e.Names()) != 1 {
-			return false
-		}
-		v := d.Find(e.Names()[0])
-		return v != nil && (len(v.Levels) > 2 || v.Levels == nil && v.Range[1]-v.Range[0] > max(1, v.Step))
-	}) != nil
 }
 
 // newSpec reads the right side and the options that coxph and crr share. Without strata(hospital) the method becomes a [Piecewise].

@@ -31,6 +31,9 @@ func (n *Network) readAdaptive(c rcall.Call) error {
 	}
 
 	problem := adaptive.Problem{Outcome: n.Outcome, Classes: max(1, n.countedClasses()), Revision: revision}
+	if n.time != nil {
+		problem.Time, problem.Classes = n.time, 2
+	}
 	tuning := slices.IndexFunc(optionNames, func(name string) bool {
 		return o.Has(name) && !slices.Contains([]string{"adaptive", "revision", "hidden", "seed"}, name)
 	})
@@ -41,6 +44,8 @@ func (n *Network) readAdaptive(c rcall.Call) error {
 		return c.Errorf("adaptive = TRUE chooses its own steps and holds nobody back: leave out %s, or adaptive", optionNames[tuning])
 	case n.Rule.Metric != "":
 		return c.Errorf("adaptive = TRUE has no test patients for the study's best and patience: leave them out, or adaptive")
+	case n.time != nil && n.shape.Hidden != nil:
+		return c.Errorf("adaptive = TRUE has no hidden units for a survival time: leave out hidden")
 	case len(n.shape.Hidden) > 1 && !problem.IsPlain():
 		return c.Errorf("adaptive = TRUE chooses the units of one hidden layer: write hidden = 8, or leave adaptive out")
 	case !n.hasPlainInputs(c):

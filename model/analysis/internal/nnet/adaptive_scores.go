@@ -92,11 +92,16 @@ func (n Network) scoreFit(state engine.State, f adaptive.Fit, learned, others []
 		return adaptiveScored{}
 	}
 
+	if n.isBinary() || n.time != nil {
+		keepTies(s.scores, predicted)
+	}
+	if n.time != nil {
+		n.scoreSurvival(s.scored, slices.Concat(learned, others))
+	}
+
 	s.point = n.describeScored(s.scored)
 	s.point.Examples = examples
-	if n.isBinary() {
-		keepTies(s.scores, predicted)
-	} else if n.Linear { // its unit is the spread that a model has learned, so two models' losses do not compare
+	if n.Linear { // its unit is the spread that a model has learned, so two models' losses do not compare
 		delete(s.point.Metrics, metricLoss)
 	}
 	return s
@@ -111,13 +116,15 @@ func (n Network) adaptiveScores(state engine.State, f adaptive.Fit, rows *table.
 // evaluated returns the scores of some rows with their evaluation, and overwrites them.
 func (n Network) evaluated(scores blas64.General, rows *table.Table) scored {
 	kept, outcomes := slices.Clone(scores.Data), rows.Columns[n.Outcome.Name]
-	return scored{kept, outcomes, n.evaluateScores(scores, outcomes, nil)}
+	return scored{kept, outcomes, n.evaluateScores(scores, outcomes, rows)}
 }
 
 func (n Network) describeScored(s scored) curve.Point {
-	rows := s.evaluation[evalPatients]
-	metrics := map[string]float64{metricLoss: s.evaluation[evalLoss] / rows, n.metricNames()[1]: s.evaluation[evalNumerator] / rows}
-	return curve.Point{Metrics: metrics, Tested: len(s.outcomes)}
+	p := curve.Point{Metrics: map[string]float64{metricLoss: s.evaluation[evalLoss] / s.evaluation[evalPatients]}, Tested: len(s.outcomes)}
+	if judged := s.evaluation[evalDenominator]; judged > 0 { // survival times without an event have no pair
+		p.Metrics[n.metricNames()[1]] = s.evaluation[evalNumerator] / judged
+	}
+	return p
 }
 
 // keepTies gives rows with the same prediction the mean of their scores. Without a patient's own influence, every event would otherwise
@@ -144,6 +151,9 @@ func keepTies(scores, predicted []float64) {
 func (n Network) forComparison(s adaptiveScored, usable *table.Table) curve.Scored {
 	point := s.point
 	point.Examples = 0 // in a hospital's own curve they are those of a round
+	if n.time != nil {
+		point.Scarcer = int(floats.Sum(s.outcomes))
+	}
 	if point.Tested == 0 || !n.isBinary() {
 		return curve.Scored{Point: point}
 	}

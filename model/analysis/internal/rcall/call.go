@@ -19,6 +19,7 @@ type Call struct {
 	*Scope              // shared with calls inside
 	LikelihoodOnly bool // the model is fitted only to be compared with another
 	Indicators     bool // every category has treatment contrasts, whatever R would take
+	DropsNegative  bool // the method leaves out a row with a negative survival time, so that no range has to
 	FindsLevels    bool // the method adds levels of its own and selects among the columns, as adaptive = TRUE does
 }
 

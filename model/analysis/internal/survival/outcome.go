@@ -48,7 +48,7 @@ func ReadCauses(c rcall.Call, e formula.Expr) (l Outcome, err error) {
 		if d := c.FindDerived(times[i].Name); d != nil && d.Range[0] < 0 && d.Range[1] > 0 {
 			d.Range[0] = 0 // a negative difference of two times is missing
 		}
-		if times[i].Range[0] < 0 {
+		if times[i].Range[0] < 0 && !c.DropsNegative {
 			return l, a.Errorf("%s can be negative in the dictionary, but a survival time cannot", times[i].Name)
 		}
 	}
@@ -102,6 +102,17 @@ func (l Outcome) CauseNames() []string {
 		return nil
 	}
 	return l.Event.Levels[1:]
+}
+
+// HasOtherCauses reports whether the event is one value of a variable that has at least two more, as outcome == "relapse" is.
+func (l Outcome) HasOtherCauses(d *table.Dictionary) bool {
+	return l.Event.Value != nil && l.Event.Value.Find(func(e formula.Expr) bool {
+		if e.Kind != formula.Operator || e.Text != "==" || len(e.Names()) != 1 {
+			return false
+		}
+		v := d.Find(e.Names()[0])
+		return v != nil && (len(v.Levels) > 2 || v.Levels == nil && v.Range[1]-v.Range[0] > max(1, v.Step))
+	}) != nil
 }
 
 // Variables returns the names of the variables in Surv(…).
