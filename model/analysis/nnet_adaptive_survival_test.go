@@ -196,6 +196,15 @@ func TestTheEventsOfASurvivalTimeDecideWhatItsModelClaims(t *testing.T) {
 	}
 }
 
+func TestAFewPatientsAreStillFollowedToTheirUsualTime(t *testing.T) {
+	for seed := range uint64(8) {
+		a := survivalAnswer(t, followedCall, followedTables(seed, 260, 0.6), seed, nil)
+		if end := slices.Max(a.Model.Baseline.Times); !(end >= 200 && end <= 1300) {
+			t.Errorf("seed %d: the follow-up ends at day %v, want most of the mean of 370 days, and little more than the last of 1,000", seed, end)
+		}
+	}
+}
+
 func TestAPrivateSurvivalModelToleratesAbsences(t *testing.T) {
 	long.SkipIfShort(t)
 	const lifeTable, firstStep = 8, 12

@@ -76,14 +76,19 @@ func (f Fit) lifeTable() Sum {
 		v[2*bin+int(num.Indicator(hasEvent))] = 1
 	}
 
-	learn := func(next *Fit, r revealed) { next.baseline = newBaseline(ends, r) }
+	learn := func(next *Fit, r revealed) {
+		// Among few patients no bin may stand out, but some patients must have been followed to the centre of the times.
+		centre, _ := f.OutcomeScale()
+		beforeCentre, _ := slices.BinarySearch(ends, centre)
+		next.baseline = newBaseline(ends[:followedBins(r, max(1, beforeCentre))], r)
+	}
 	return Sum{Length: 2 * timeBins, bound: 1, vector: vector, learn: learn}
 }
 
-// newBaseline joins the bins of a noisy life table into intervals, and gives each the rate of its events.
+// newBaseline joins the first bins of a noisy life table into intervals, and gives each the rate of its events.
 func newBaseline(binEnds []float64, r revealed) (b baseline) {
 	var events, leaving []float64
-	for bin := range slices.Chunk(r.values[:2*followedBins(r)], 2) {
+	for bin := range slices.Chunk(r.values[:2*len(binEnds)], 2) {
 		events = append(events, bin[1])
 		leaving = append(leaving, max(bin[0]+bin[1], 0))
 	}
@@ -108,11 +113,11 @@ func newBaseline(binEnds []float64, r revealed) (b baseline) {
 	return b
 }
 
-// followedBins returns the number of bins, at least 1, after which the patients no longer stand out from the noise.
-func followedBins(r revealed) (bins int) {
-	bins = 1
-	excess, most := 0.0, math.Inf(-1)
-	for bin := range timeBins {
+// followedBins returns the number of bins, from some least, after which the patients no longer stand out from the noise.
+func followedBins(r revealed, least int) (bins int) {
+	bins = least
+	excess, most := 0.0, 0.0
+	for bin := least; bin < timeBins; bin++ {
 		if excess += r.values[2*bin] + r.values[2*bin+1] - float64(followedSignal*r.noise); excess > most {
 			bins, most = 1+bin, excess
 		}
@@ -226,8 +231,8 @@ func (f Fit) Baseline() (times, hazards []float64) {
 // eventShare returns the share of the patients who have had the event.
 func (f Fit) eventShare() float64 { return f.classes[1] / num.Sum(f.classes) }
 
-// Events returns the noisy number of the patients whose survival time has ended with the event.
-func (f Fit) Events() float64 { return f.eventShare() * f.patients }
+// Events returns the noisy number of the patients who have had the event before the end of the follow-up.
+func (f Fit) Events() float64 { return min(f.eventShare(), num.Sum(f.baseline.events)) * f.patients }
 
 // HasRepeats reports whether the survey has found patients with several rows.
 func (f Fit) HasRepeats() bool { return f.furtherRows > 0 }
