@@ -81,6 +81,7 @@ func TestDrawnTablesGiveThePooledModel(t *testing.T) {
 	s.play(1, []string{"carriers"})
 	s.play(1, []string{"level-at-two"})
 	s.play(1, []string{"heap", drawn.Large, "privacy"})
+	s.play(1, []string{"survival-months", "privacy"})
 	s.play(1, []string{"nine-unknown", "short-codes", "both-limits", "floats"})
 	for seed := range long.Seeds(t, 4, 15) {
 		s.play(seed, drawn.Draw(seed))
