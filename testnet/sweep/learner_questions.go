@@ -13,7 +13,10 @@ import (
 	"consilium/testnet/reference"
 )
 
-const aucMetric = "auc"
+const (
+	aucMetric         = "auc"
+	concordanceMetric = "concordance"
+)
 
 // Questions is the Learner of statistical questions. If some are networks, it scores the first.
 type Questions struct {
@@ -150,7 +153,7 @@ func (s *Scores) withRanking(pooled curve.Point) *Scores {
 	more := *s
 	more.All = maps.Clone(s.All)
 	for name, value := range finite(pooled.Metrics) {
-		if name == aucMetric || name == "concordance" {
+		if name == aucMetric || name == concordanceMetric {
 			more.All[name] = value
 		}
 	}

@@ -110,6 +110,9 @@ func (r *Report) summary() htmlpage.Table {
 	if slices.Index(r.metrics(), aucMetric) > 0 {
 		columns = append(columns, column{"AUC", overall(aucMetric), formatMetric})
 	}
+	if slices.Index(r.metrics(), concordanceMetric) > 0 {
+		columns = append(columns, column{concordanceMetric, overall(concordanceMetric), formatMetric})
+	}
 	columns = append(columns,
 		column{"in a sum", (*Run).InSum, formatHospitals},
 		column{"paused", (*Run).Paused, formatShares})

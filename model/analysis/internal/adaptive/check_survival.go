@@ -164,7 +164,8 @@ func (f Fit) Concordance() (Concordance, bool) {
 		len(h) != eventTableLength+1 || slices.ContainsFunc(h, isAbsurd) {
 		return Concordance{}, false
 	}
-	t := eventTable{observed: h[:scoreBins], expected: h[scoreBins:][:scoreBins], patients: h[2*scoreBins:][:scoreBins], noise: h[eventTableLength]}
+	parts := slices.Collect(slices.Chunk(h, scoreBins))
+	t := eventTable{observed: parts[0], expected: parts[1], patients: parts[2], noise: parts[3][0]}
 
 	interval := curve.NoisyAUC(f.Quality.AUC, max(num.Sum(t.expected), 3*t.noise, 1), num.Sum(t.surePatients()), t.noise).Interval
 	interval[0] = max(0, interval[0]-feignedConcordance)

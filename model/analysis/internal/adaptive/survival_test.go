@@ -15,7 +15,8 @@ import (
 // survivalFits returns the fit before each sum of a training on invented patients, whose inputs are two numbers.
 func survivalFits() (fits []Fit) {
 	number := func(name string) *table.Variable { return &table.Variable{Name: name, Range: table.NoRange} }
-	p := Problem{Inputs: []*table.Variable{number("a"), number("b")}, Time: number("days"), Outcome: number("died"), Classes: 2, Revision: Revision}
+	p := Problem{Time: number("days"), Outcome: number("died"), Classes: 2, Revision: Revision}
+	p.Inputs = []*table.Variable{number("a"), number("b")}
 
 	random := rand.New(rand.NewPCG(1, 1))
 	rows := &table.Table{Dictionary: &table.Dictionary{}, Rows: 300, Columns: map[string][]float64{}}
