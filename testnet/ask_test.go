@@ -163,17 +163,19 @@ func TestTables(t *testing.T) {
 	dictionary := write("dictionary.toml", "[variable]\nage = { range = [0, 120], step = 1 }\n")
 	one := write("Köln 1.csv", "age\n1\n2\n3\n4\n5\n")
 	two := write("bern.csv", "age\n50\n")
-	c, err := cohort.FromFiles(t.Context(), dictionary, []string{one, two}, 0, cohort.Asked{})
+	c, err := cohort.Read(t.Context(), dictionary, []string{one, two}, cohort.Asked{})
 	if err != nil || strings.Join(c.Names, " ") != "koeln-1 bern" || c.Tables[1].Columns["age"][0] != 50 {
 		t.Errorf("%+v, %v", c, err)
 	}
-	c, err = cohort.FromFiles(t.Context(), dictionary, []string{one}, 3, cohort.Asked{})
+	parts, err := cohort.SplitFile(t.Context(), dir, dictionary, one, 3, cohort.Asked{})
+	require.NoError(t, err)
+	c, err = cohort.Read(t.Context(), dictionary, parts.Mappings, cohort.Asked{})
 	if err != nil || len(c.Tables) != 3 || c.Tables[0].Rows != 2 || c.Tables[2].Rows != 1 || c.Tables[1].Columns["age"][1] != 5 {
 		t.Errorf("%+v, %v", c, err)
 	}
 	for want, files := range map[string][]string{`would give the name "bern"`: {two, two},
 		"no such file": {filepath.Join(dir, "nobody.csv")}} {
-		if _, err := cohort.FromFiles(t.Context(), dictionary, files, 0, cohort.Asked{}); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := cohort.Read(t.Context(), dictionary, files, cohort.Asked{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}
 	}

@@ -16,14 +16,28 @@ import (
 	"consilium/testnet/rig"
 )
 
-// Rehearsal returns what the hospitals of a task's demo would train, and on which rows, without starting them.
-func Rehearsal(task, data string, epsilon float64, seed uint64) (*model.Program, []model.Split, error) {
-	m := Manifest{Data: data, Study: study.Study{Task: task, Seed: seed, Privacy: privacyOf(epsilon)}}
-	s, err := newDemoReader(m, rehearsal.Demo{}).taskScenario(context.Background())
+// Rehearsal returns what the hospitals of a built-in task train, and its rows as the study's seed splits them. No rule applies.
+func Rehearsal(task, data string, epsilon float64, seed uint64) (_ *model.Program, splits []model.Split, err error) {
+	r := newDemoReader(Manifest{Data: data, Study: study.Study{Task: task, Seed: seed, Privacy: privacyOf(epsilon)}}, rehearsal.Demo{})
+	s := &scenario{folder: data}
+	for _, step := range []func(*scenario) error{r.makeStudy, r.load, r.thresholds, (*scenario).settle} {
+		if err := step(s); err != nil {
+			return nil, nil, &input.Error{Cause: err}
+		}
+	}
+
+	for _, h := range s.hospitals {
+		train, test, err := s.study.Split(h.Data)
+		if err != nil {
+			return nil, nil, err
+		}
+		splits = append(splits, model.Split{Train: train, Test: test})
+	}
+	program, err := s.study.Program(s.t)
 	if err != nil {
 		return nil, nil, err
 	}
-	return s.program, s.splits, nil
+	return program.Unlimited(), splits, nil
 }
 
 func (r *manifestReader) trainTask(ctx context.Context, opt Options) (*DemoReport, error) {
@@ -56,7 +70,9 @@ func (r *manifestReader) taskScenario(ctx context.Context) (*scenario, error) {
 		return nil, err
 	}
 	s.caveatAtEnd = true
-	s.curve, err = reference.NewLearningCurve(s.program, s.names(), s.splits)
+	if s.curve, err = reference.NewLearningCurve(s.program, s.names(), s.splits); err != nil {
+		s.close()
+	}
 	return s, err
 }
 

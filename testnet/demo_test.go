@@ -329,7 +329,7 @@ func TestRealHospitals(t *testing.T) {
 	if got := *r.Accuracy.Joint - *r.Accuracy.Pooled; math.Abs(got) > 0.001 {
 		t.Errorf("accuracy is %v points from pooled", 100*got)
 	}
-	want := []Rows{{"cleveland", 200, 103, 0}, {"hungarian", 173, 88, 33}, {"switzerland", 31, 15, 77}, {"va", 86, 44, 70}}
+	want := []Rows{{"cleveland", 207, 96, 0}, {"hungarian", 166, 95, 33}, {"switzerland", 29, 17, 77}, {"va", 81, 49, 70}}
 	if !slices.Equal(r.Rows, want) {
 		t.Errorf("rows %+v", r.Rows)
 	}
@@ -370,7 +370,7 @@ func TestInterruptLeavesNothing(t *testing.T) {
 
 func temporaries(t *testing.T) []string {
 	t.Helper()
-	found, err := filepath.Glob(filepath.Join(os.TempDir(), "consilium-testnet-*"))
+	found, err := filepath.Glob(filepath.Join(os.TempDir(), "consilium-*"))
 	require.NoError(t, err)
 	return found
 }

@@ -18,9 +18,9 @@
 //	saved_*      what a saved run of a sweep keeps of its inputs, and of its release's defaults
 //	sums.go      any work that the caller supplies
 //
-// Questions run as in a real study (manifest_questions.go). Each hospital imports its table into a home, and [job.New] decides there
+// Every kind runs as in a real study (scenario_jobs.go). Each hospital imports its table into a home, and [job.New] decides there
 // whether it takes part and what it computes, under every disclosure rule unless the manifest lifts them. The verifier and a sweep take
-// their work from the same jobs. Tasks and programs get their rows without those rules.
+// their work from the same jobs. A program gets the rows of its job, but runs in a clone of its folder.
 //
 // All kinds share the rest:
 //

@@ -38,11 +38,14 @@ func (m Manifest) Rehearse(ctx context.Context, settings rehearsal.Demo, opt Opt
 func (m Manifest) Check(ctx context.Context, settings rehearsal.Demo) error {
 	r := newDemoReader(m, settings)
 	s, err := r.demoScenario(ctx)
-	if err == nil {
-		s.close()
+	if err != nil {
+		return err
+	}
+	s.close()
+	if s.study.Asks() {
 		r.printNotes(s.cohort)
 	}
-	return err
+	return nil
 }
 
 // demoSettings has what a demo adds to its manifest.
@@ -113,22 +116,6 @@ func (r *manifestReader) checkRehearsable() error {
 	}
 	_, err := study.Read(r.demo.StudyFile)
 	return err
-}
-
-// amendDraft applies the flags that correct a drafted dictionary, and prints the draft.
-func (r *manifestReader) amendDraft(c *cohort.Cohort) error {
-	if r.demo.Levels != nil {
-		if err := c.SetLevels(r.demo.Levels); err != nil {
-			return err
-		}
-		c.Drafted = cohort.Describe(c.Dictionary)
-	}
-
-	if c.Drafted != "" {
-		r.demo.Progressf("Without --dictionary, the variables were inferred from the tables: %s.\n"+
-			"`hospital-node data describe` drafts a file to edit.", c.Drafted)
-	}
-	return nil
 }
 
 func (r *manifestReader) printNotes(c *cohort.Cohort) {

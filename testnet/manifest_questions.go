@@ -4,44 +4,38 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"consilium/model/outcome"
-	"consilium/model/privacy"
 	"consilium/model/table"
-	"consilium/node"
-	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/node/study"
-	"consilium/node/tables"
-	"consilium/protocol"
 	"consilium/testnet/cohort"
-	"consilium/testnet/rig"
 )
 
-// This file prepares a study with questions as a federation would: each hospital imports its table into a home, and its job decides
-// there whether it takes part, and what it computes.
+// This file prepares a study with questions or a program as a federation would: each hospital imports its table into a home, and its
+// job decides there whether it takes part, and what it computes.
 
-// questionsReader is the state while such a study is read.
-type questionsReader struct {
+// tablesReader is the state while such a study is read.
+type tablesReader struct {
 	*manifestReader
 	ctx context.Context
 
 	dir        string // is private, and has the dictionary and the parts of a single table
 	dictionary []byte
 	task       *cohort.Cohort  // the rows of a built-in task, or nil
+	parts      *cohort.Parts   // of a single table, or nil
 	sources    []cohort.Source // of all members
 }
 
 // findDictionary takes the dictionary of the study, of a built-in task or of the manifest, or else drafts one from all tables.
-func (r *questionsReader) findDictionary(s *scenario) (err error) {
+func (r *tablesReader) findDictionary(s *scenario) (err error) {
 	s.cohort = &cohort.Cohort{}
-	if r.dir, err = s.scratch(); err != nil {
+	if r.dir, err = s.scratch(); err != nil || r.hasNoTables() {
 		return err
 	}
 
@@ -57,10 +51,7 @@ func (r *questionsReader) findDictionary(s *scenario) (err error) {
 	case r.Saved != nil && r.Saved.Dictionary != "": // a command may have drafted it otherwise than the next case does
 		r.dictionary = []byte(r.Saved.Dictionary)
 	default:
-		var drafted *cohort.Cohort
-		if drafted, _, err = cohort.Draft(r.ctx, files, r.asked()); err == nil {
-			r.dictionary, err = drafted.SourceDictionary()
-		}
+		r.dictionary, err = r.draftDictionary(files)
 	}
 	if err != nil {
 		return r.file.At(err, "data")
@@ -75,21 +66,34 @@ func (r *questionsReader) findDictionary(s *scenario) (err error) {
 	return os.WriteFile(filepath.Join(r.dir, table.DictionaryFile), r.dictionary, 0o600)
 }
 
+func (r *tablesReader) draftDictionary(files []string) ([]byte, error) {
+	drafted, _, err := cohort.Draft(r.ctx, files, r.asked())
+	if err == nil {
+		err = drafted.SetLevels(r.demo.Levels)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return drafted.SourceDictionary()
+}
+
 // findTables gives each hospital a file, and adds the helpers.
-func (r *questionsReader) findTables(s *scenario) (err error) {
+func (r *tablesReader) findTables(s *scenario) (err error) {
 	files := r.tableFiles()
-	if files != nil {
+	if files != nil && !r.readsFolders() {
 		if err := cohort.CheckSplit(r.Split, len(files)); err != nil {
 			return err
 		}
 	}
 
-	switch len(files) {
-	case 0:
+	switch {
+	case r.hasNoTables():
+		r.sources, err = r.sourcesWithoutTables()
+	case files == nil:
 		parts := &cohort.Parts{Names: r.task.Names}
 		parts.Mappings, err = r.task.WriteTables(r.dir)
 		r.sources = parts.Sources()
-	case 1:
+	case len(files) == 1:
 		err = r.splitTable(s, files[0])
 	default:
 		r.sources = cohort.Sources(files, r.asked())
@@ -116,7 +120,7 @@ func (r *questionsReader) findTables(s *scenario) (err error) {
 	return nil
 }
 
-func (r *questionsReader) splitTable(s *scenario, file string) error {
+func (r *tablesReader) splitTable(s *scenario, file string) error {
 	dictionary := filepath.Join(r.dir, table.DictionaryFile)
 	if column, namesHospitals := cohort.SplitColumn(r.Split); column != "" && !namesHospitals && s.cohort.Dictionary.Called(column) == nil {
 		dictionary = "" // a draft has that column
@@ -126,21 +130,21 @@ func (r *questionsReader) splitTable(s *scenario, file string) error {
 	if err != nil {
 		return err
 	}
-	r.sources = parts.Sources()
+	r.parts, r.sources = parts, parts.Sources()
 	if parts.Note != "" {
 		s.cohort.Notes = []string{parts.Note}
 	}
 	return nil
 }
 
-// plan makes the study, the homes and the jobs, and from these the workload.
-func (r *questionsReader) plan(s *scenario) error {
+// planQuestions makes the study, the homes and the jobs, and from these the workload.
+func (r *tablesReader) planQuestions(s *scenario) error {
 	for _, step := range []func() error{func() error { return r.makeStudy(s) }, s.settle, s.dealKey, s.checkScheme} {
 		if err := step(); err != nil {
 			return r.inStudy(err)
 		}
 	}
-	if err := s.makeHomes(); err != nil {
+	if err := r.importTables(s); err != nil {
 		return err
 	}
 	if err := r.makeJobs(s); err != nil {
@@ -158,7 +162,7 @@ func (r *questionsReader) plan(s *scenario) error {
 	return nil
 }
 
-func (r *questionsReader) makeStudy(s *scenario) error {
+func (r *tablesReader) makeStudy(s *scenario) error {
 	settings := r.settings(s.mode)
 	settings.Name = cmp.Or(settings.Name, "testnet")
 	settings.Dictionary = table.DictionaryFile
@@ -193,48 +197,36 @@ func (r *questionsReader) makeStudy(s *scenario) error {
 }
 
 // makeJobs returns all reasons for which the hospitals refuse the study. If there are none, the scenario's cohort gets their patients.
-func (r *questionsReader) makeJobs(s *scenario) error {
-	refusals := map[string]error{} // by the text, since all hospitals may have the same
-	var reports []*table.Report
-	var files []string
-	for i, source := range r.sources {
-		j, err := r.makeJob(s, protocol.Party(i+1))
-		if j == nil {
-			return err
-		}
-		s.jobs = append(s.jobs, j)
-
-		if j.Fit != nil {
-			reports = append(reports, j.Fit)
-			files = append(files, source.File)
-		}
-		for _, reason := range job.Reasons(err) {
-			if spent, is := errors.AsType[*budget.SpentError](reason); is && !s.liftsRules { // its own advice is for a home that lasts
-				reason = fmt.Errorf("a hospital's privacy budget is epsilon = %.2f by default. Ask for a smaller epsilon, or add "+
-					"--lift-rules, which gives the largest budget", privacy.Epsilon(spent.Limit, budget.Delta))
-			}
-			if _, isMisfit := errors.AsType[*job.MisfitError](reason); !isMisfit && refusals[reason.Error()] == nil {
-				refusals[reason.Error()] = fmt.Errorf("%s would refuse this study: %w", source.Name, reason)
-			}
-		}
-	}
-
-	reports, err := r.checkTables(s, files, reports)
-	for _, text := range slices.Sorted(maps.Keys(refusals)) {
-		err = errors.Join(err, refusals[text])
-	}
+func (r *tablesReader) makeJobs(s *scenario) error {
+	refusals, err := s.makeJobs(r.ctx)
 	if err != nil {
 		return err
 	}
 
+	var reports []*table.Report
+	var files []string
+	for i, j := range s.jobs {
+		if j.Fit != nil {
+			reports = append(reports, j.Fit)
+			files = append(files, r.sources[i].File)
+		}
+	}
+	reports, err = r.checkTables(s, files, reports)
+	isMisfit := func(reason error) bool { return errors.As(reason, new(*job.MisfitError)) } // checkTables has worded these
+	if err = errors.Join(err, errors.Join(slices.DeleteFunc(refusals, isMisfit)...)); err != nil {
+		return err
+	}
+
 	c := s.cohort
+	c.Names, c.Tables = nil, nil
 	for i, j := range s.jobs {
 		if j.Helps() {
 			continue
 		}
-		_, rows := rounds.NetworkInput(j.Work) // these also mark the test patients
 		c.Names = append(c.Names, r.sources[i].Name)
-		c.Tables = append(c.Tables, cmp.Or(rows, j.Patients))
+		if _, rows := rounds.NetworkInput(j.Work); cmp.Or(rows, j.Patients) != nil { // these also mark the test patients
+			c.Tables = append(c.Tables, cmp.Or(rows, j.Patients))
+		}
 	}
 
 	asked := r.asked()
@@ -248,40 +240,26 @@ func (r *questionsReader) makeJobs(s *scenario) error {
 	return nil
 }
 
-// makeJob prepares a member's home, and returns its job with the error of [job.New]. The job is nil if the table cannot be imported.
-func (r *questionsReader) makeJob(s *scenario, p protocol.Party) (*job.Job, error) {
-	m := s.homes.members[p-1]
-	err := r.sources[p-1].Import(r.ctx, m.Home)
-
-	// A seed repeats the test patients. The private method has none, and draws the noise of its nominations from the same secret.
-	if err == nil && (s.mode == Sim || !s.study.Questions().IsAdaptive()) {
-		err = rig.SeedDraws(m, s.seed)
-	}
-	if err == nil && ranWithoutHomes(s.savedBy) && r.sources[p-1].File != "" {
-		err = markBegun(r.ctx, m.Home, s.study)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return job.New(r.ctx, job.Place{Home: m.Home, Roster: s.homes.roster, Self: p}, s.study, "")
-}
-
-// markBegun binds a study to the table of a home. Like any study that has begun, it then goes on where a new one would need a decision.
-func markBegun(ctx context.Context, home string, s *study.Study) error {
-	current, err := tables.Current(ctx, home)
-	if err != nil {
+// importTables makes the homes, and gives each its table.
+func (r *tablesReader) importTables(s *scenario) error {
+	if err := s.makeHomes(); err != nil {
 		return err
 	}
-	return current.Begin(node.StudyDir(home, s.Hash()))
+	for i, m := range s.homes.members {
+		if err := r.sources[i].Import(r.ctx, m.Home); err != nil {
+			return r.file.At(err, "data")
+		}
+	}
+	return nil
 }
 
 // checkTables returns what a person has to decide about the hospitals' files, or else the reports on the tables that this person knows.
 // A single table is read once more, since only a report on the whole has its lines.
-func (r *questionsReader) checkTables(s *scenario, files []string, reports []*table.Report) ([]*table.Report, error) {
+func (r *tablesReader) checkTables(s *scenario, files []string, reports []*table.Report) ([]*table.Report, error) {
 	undecided := cohort.Undecided(files, reports)
 	given := r.tableFiles()
 	switch {
-	case len(given) == 0:
+	case len(given) == 0 || reports == nil:
 		return nil, undecided
 	case len(given) > 1 || ranWithoutHomes(s.savedBy):
 		return reports, undecided

@@ -66,15 +66,15 @@ func TestManifestTrainsAProgramInVirtualTime(t *testing.T) {
 	if slices.Contains(r.Rounds[1].Included, "hospital-4") || !slices.Contains(r.Rounds[3].Included, "hospital-4") {
 		t.Errorf("rounds: %+v", r.Rounds)
 	}
-	if logs := keptLogs(t); len(logs) > 0 {
-		t.Errorf("the logs %v are left, although no program has failed", logs)
+	if logs := temporaries(t); len(logs) > 0 {
+		t.Errorf("the folders %v are left", logs)
 	}
 }
 
-// Nodes in separate processes read the same values as those in this one have in memory.
+// Nodes read the same values as the cohort has in memory.
 func TestWrittenTablesAreReadUnchanged(t *testing.T) {
 	for _, dictionary := range []string{"", "../examples/guide/dictionary.toml"} {
-		c, err := cohort.FromFiles(t.Context(), dictionary, []string{guideTable(t)}, 3, cohort.Asked{Split: "readmitted:0.05"})
+		c, err := cohort.Read(t.Context(), dictionary, []string{guideTable(t)}, cohort.Asked{})
 		require.NoError(t, err)
 		files, err := c.WriteTables(t.TempDir())
 		require.NoError(t, err)

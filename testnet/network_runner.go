@@ -155,8 +155,12 @@ func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]b
 	}
 	n.scenario.workload.hookChild(h, &hooks)
 
-	return rig.RunChild(ctx, p.program, filepath.Join(p.logs, h.name+".log"), hooks,
-		"--home", p.folder.homes[h.party-1], "--roster", c.file, "--study", p.folder.studyFile())
+	// The study has its defaults already, and whoever rehearses it has agreed to it.
+	args := []string{"--home", p.folder.homes[h.party-1], "--roster", c.file, "--study", p.folder.studyFile(), "--as-written"}
+	if n.scenario.study.Privacy == nil {
+		args = append(args, "--exact")
+	}
+	return rig.RunChild(ctx, p.program, filepath.Join(p.logs, h.name+".log"), hooks, args...)
 }
 
 // runVirtually runs real nodes in this process, on a simulated network and in virtual time.

@@ -87,7 +87,8 @@ func Demo(ctx context.Context, demo DemoOptions, opt Options) (*DemoReport, erro
 
 // TrainOptions describe a program that trains at some hospitals.
 type TrainOptions struct {
-	*cohort.Cohort                  // whose rows it gets; without Tables it finds its data by itself
+	*cohort.Cohort                  // names the hospitals; nil: four
+	Task, Data     string           // a built-in task or a table whose rows it gets; without them it finds its data by itself
 	Command        []string         // that starts it, in each hospital's own copy of the current folder
 	Program        trainer.Settings // what a study would say
 	Rounds         int              // of training; 0: 10
@@ -127,10 +128,13 @@ func (o TrainOptions) reader() *manifestReader {
 		Faults:   o.Faults,
 		Study:    study.Study{Scheme: o.Scheme, Rounds: o.Rounds, Seed: o.Seed, Privacy: privacyOf(o.Epsilon), External: &o.Program},
 	}
+	m.Study.Task, m.Data = o.Task, o.Data
+	if o.Cohort != nil {
+		m.Members = convert(o.Names, func(name string) ManifestHospital { return ManifestHospital{Name: name} })
+	}
 	m.Study.Hybrid = o.Hybrid
 
 	r := newDemoReader(m, rehearsal.Demo{
-		Tables:      o.Cohort,
 		KeyBits:     o.Bits,
 		FreshKey:    o.FreshKey,
 		LocalFrozen: o.LocalFrozen,

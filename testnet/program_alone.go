@@ -37,7 +37,7 @@ func (x *programTraining) trainAlone(ctx context.Context, final []byte) {
 			return
 		}
 		if err != nil {
-			x.plain.Failed = append(x.plain.Failed, party) // which keeps the log that the error names
+			x.plain.Failed = append(x.plain.Failed, party) // whose last output is shown
 		}
 		x.alone[name] = aloneResult{found, err}
 	}

@@ -55,8 +55,7 @@ func TestExamplePrograms(t *testing.T) {
 				},
 			}
 			if c.table {
-				o.Cohort, err = cohort.FromFiles(t.Context(), "", []string{table}, 4, cohort.Asked{})
-				require.NoError(t, err)
+				o.Cohort, o.Data = nil, table
 			}
 			r, err := Train(t.Context(), o, quietOptions())
 			require.NoError(t, err)

@@ -11,16 +11,13 @@ import (
 	"consilium/model/privacy"
 	"consilium/node/study/defaults"
 	"consilium/node/trainer"
-	"consilium/testnet/cohort"
 )
 
 // privateProgram gives every patient the gradient (1, 0, 0, …), and steps by its mean.
 func privateProgram(t *testing.T, values int) TrainOptions {
 	t.Helper()
 	o := programAt("", map[string]any{"clips": true, "values": values})
-	var err error
-	o.Cohort, err = cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
-	require.NoError(t, err)
+	o.Cohort, o.Task, o.Seed = nil, "synthetic", 1
 
 	o.Epsilon = 3
 	o.Rounds = 4

@@ -13,7 +13,6 @@ import (
 	"consilium/node/trainer"
 	"consilium/node/trainer/reads"
 	"consilium/node/trainer/scriptpack"
-	"consilium/testnet/cohort"
 	"consilium/testnet/forks"
 )
 
@@ -39,17 +38,8 @@ func (r *manifestReader) readsFolders() bool {
 	return err == nil && packed.Reads.IsFolder()
 }
 
-// folderCohort returns hospitals that have folders in place of tables.
-func (r *manifestReader) folderCohort() (*cohort.Cohort, error) {
-	if r.Study.Dictionary != "" || r.Split != "" {
-		return nil, errors.New("the program reads folders, to which no dictionary or split applies: leave that out")
-	}
-	names, err := cohort.FolderNames(r.tableFiles())
-	return &cohort.Cohort{Names: names}, err
-}
-
 // prepareCommand packs the program of a command if it is such a script. Any other runs in clones of its folder.
-func (r *manifestReader) prepareCommand(ctx context.Context, x *programTraining) (err error) {
+func (r *tablesReader) prepareCommand(ctx context.Context, x *programTraining) (err error) {
 	if x.workDir, err = filepath.Abs(r.file.Path(".")); err != nil {
 		return err
 	}
@@ -65,7 +55,7 @@ func (r *manifestReader) prepareCommand(ctx context.Context, x *programTraining)
 	}
 	if !request.IsScript() {
 		r.tell(x, request.NoteMissingColumns(ctx))
-		x.parts, err = r.splitForProgram(ctx, x.dir, len(x.Names))
+		x.parts, err = r.parts.WriteVerbatim(x.dir)
 		return err
 	}
 
@@ -151,15 +141,14 @@ func (s *packedScript) advise(output string) string {
 }
 
 // provideScript gives nodes in separate processes what real ones get from a proposal and its approval.
-func (s *scenario) provideScript(f *folder) error {
-	x, isProgram := s.workload.(*programTraining)
-	if !isProgram || x.script == nil || s.mode != Process {
+func (x *programTraining) provideScript() error {
+	if x.script == nil || x.mode != Process {
 		return nil
 	}
 
-	err := x.script.bundle.CopyBlobs(f.dir, x.script.blobs)
+	err := x.script.bundle.CopyBlobs(x.homes.dir, x.script.blobs)
 	for i, data := range x.script.folders {
-		err = errors.Join(err, reads.Grant(node.StudyDir(f.homes[i], s.study.Hash()), data))
+		err = errors.Join(err, reads.Grant(node.StudyDir(x.homes.homes[i], x.study.Hash()), data))
 	}
 	return err
 }

@@ -50,7 +50,10 @@ func TestOneProgramFails(t *testing.T) {
 			t.Setenv("TMPDIR", t.TempDir())
 			o := programAt(how, map[string]any{"from": 2})
 			o.Wait = 3 * time.Second
-			r, err := Train(t.Context(), o, quietOptions())
+			var said strings.Builder
+			reader := o.reader()
+			reader.demo.Progress = func(format string, args ...any) { fmt.Fprintf(&said, format, args...) }
+			r, err := reader.trainProgram(t.Context(), quietOptions(), true)
 			require.NoError(t, err)
 			for _, round := range r.Rounds { // the count, and then two rounds for each step: its update and its metrics
 				if with := slices.Contains(round.Included, "hospital-4"); with != (round.Round < 3) && round.Round < 7 ||
@@ -61,18 +64,14 @@ func TestOneProgramFails(t *testing.T) {
 			if r.Result.Round != 3 || *r.FedAvg > 1e-5 {
 				t.Errorf("%d rounds, %v from FedAvg", r.Result.Round, *r.FedAvg)
 			}
-			if logs := keptLogs(t); len(logs) != 1 {
-				t.Errorf("the logs %v are left, want one", logs)
+			if left := temporaries(t); len(left) > 0 {
+				t.Errorf("the folders %v are left, although a program's log may have patients", left)
+			}
+			if !strings.Contains(said.String(), "The program has failed at hospital-4") {
+				t.Errorf("the failure is not among the remarks:\n%s", &said)
 			}
 		})
 	}
-}
-
-// keptLogs returns the files in TMPDIR with the output of hospital 4's program. People are told to look there if it has failed.
-func keptLogs(t *testing.T) []string {
-	logs, err := filepath.Glob(filepath.Join(os.TempDir(), "consilium-programs-*", "hospital-4.log"))
-	require.NoError(t, err)
-	return logs
 }
 
 // If a study fails, people read the output of the hospital that failed.

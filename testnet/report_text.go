@@ -17,9 +17,6 @@ import (
 	"consilium/testnet/htmlreport"
 )
 
-// Unlimited is the notice for people who ask tables that are all on one machine.
-const Unlimited = "You hold all tables here. So the rules that protect single patients are switched off."
-
 // Text returns the report for people: what happened in this run, then the table of results and a line of caveats.
 func (r *DemoReport) Text() string {
 	b := &demoText{DemoReport: r}

@@ -63,9 +63,6 @@ func hadOwnDefaults(release string) bool {
 	return release == firstReleaseWithSweeps || release == "0.7.0"
 }
 
-// sharedOneDraw reports whether the sweeps of a release drew the test patients of all hospitals with one key.
-func sharedOneDraw(release string) bool { return hadOwnDefaults(release) || release == "0.8.0" }
-
 // seedingOf returns how the sweeps of a release seeded their networks. "" stands for this release.
 func seedingOf(release string) sweep.Seeding {
 	return sweep.Seeding{SkipsWrapped: hadOwnDefaults(release) || slices.Contains([]string{"0.8.0", "0.9.0", "0.10.0", "0.11.0"}, release)}

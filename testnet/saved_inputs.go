@@ -1,16 +1,11 @@
 package testnet
 
 import (
-	"bytes"
-	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"consilium/model/table"
 	"consilium/node"
 	"consilium/node/trainer"
-	"consilium/testnet/cohort"
 	"consilium/testnet/input"
 )
 
@@ -31,16 +26,8 @@ func (e *experiment) savedInputs(seed uint64) (*ManifestSaved, error) {
 	}
 
 	var saved ManifestSaved
-	switch {
-	case s.cohort == nil || s.cohort.Drafted == "":
-	case s.study.Asks():
+	if s.cohort != nil && s.cohort.Drafted != "" {
 		saved.Dictionary = string(s.studyFiles[table.DictionaryFile])
-	default:
-		text, err := s.cohort.SourceDictionary()
-		if err != nil {
-			return nil, err
-		}
-		saved.Dictionary = string(text)
 	}
 	if program := s.study.External; program != nil && len(s.studyFiles[program.File]) <= maxSavedPack {
 		saved.Pack = string(s.studyFiles[program.File])
@@ -52,46 +39,13 @@ func (e *experiment) savedInputs(seed uint64) (*ManifestSaved, error) {
 	return &saved, nil
 }
 
-// savedByOther returns the inputs that another release has saved. This one's own follow from the files, which may have been edited since.
-func (r *manifestReader) savedByOther() ManifestSaved {
-	if r.Saved == nil || r.savedBy(r.file) == node.Version {
-		return ManifestSaved{}
-	}
-	return *r.Saved
-}
-
-// fileCohort reads the hospitals' files. It takes the dictionary of a saved run unless today's draft is the same.
-func (r *manifestReader) fileCohort(ctx context.Context, files []string, hospitals int) (*cohort.Cohort, error) {
-	c, err := cohort.FromFiles(ctx, r.file.Path(r.Study.Dictionary), files, hospitals, r.asked())
-	saved := []byte(r.savedByOther().Dictionary)
-	if len(saved) == 0 || r.Study.Dictionary != "" {
-		return c, err
-	}
-	if err == nil {
-		if drafted, _ := c.SourceDictionary(); bytes.Equal(drafted, saved) {
-			return c, nil
-		}
-	}
-
-	dir, err := os.MkdirTemp("", "consilium-saved-")
-	if err != nil {
-		return nil, err
-	}
-	defer os.RemoveAll(dir)
-	dictionary := filepath.Join(dir, table.DictionaryFile)
-	if err := os.WriteFile(dictionary, saved, 0o600); err != nil {
-		return nil, err
-	}
-	return cohort.FromFiles(ctx, dictionary, files, hospitals, r.asked())
-}
-
-// savedPack returns the pack whose method a saved run keeps, or nil.
+// savedPack returns the pack whose method a run of another release keeps, or nil. This one's own follows from the files, which may have
+// been edited since.
 func (r *manifestReader) savedPack() (*trainer.Bundle, error) {
-	text := r.savedByOther().Pack
-	if text == "" {
+	if r.Saved == nil || r.Saved.Pack == "" || r.savedBy(r.file) == node.Version {
 		return nil, nil
 	}
-	packed, err := trainer.ParseBundle([]byte(text))
+	packed, err := trainer.ParseBundle([]byte(r.Saved.Pack))
 	if err != nil {
 		return nil, r.file.At(err, "saved", "pack")
 	}
@@ -107,8 +61,8 @@ func (m *Manifest) whyOtherState(file input.File) string {
 	case m.Saved == nil && !m.trainsTask():
 		return fmt.Sprintf("release %s has saved no dictionary and no pack with it, and this release may draft, pack or compute otherwise, "+
 			"or else %s. For the saved state, run release %[1]s", release, edited)
-	case ranWithoutHomes(release) && m.Study.Analysis != nil:
-		return fmt.Sprintf("this release draws a network's test patients as a study does, and may compute otherwise than %s, or else %s. "+
+	case ranWithoutHomes(release):
+		return fmt.Sprintf("this release draws test patients as a study does, and may compute otherwise than %s, or else %s. "+
 			"For the saved state, run release %[1]s", release, edited)
 	default:
 		return fmt.Sprintf("this release may compute otherwise than %s, or else %s. For the saved state, run release %[1]s", release, edited)

@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/testnet/cohort"
+	"consilium/node/study"
+	"consilium/testnet/rehearsal"
 )
 
 // TestClustersAreDealtWhole deals one table whose 20 patients have three rows each, and a number that is a text.
@@ -21,21 +23,16 @@ func TestClustersAreDealtWhole(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 
 	for _, question := range []string{"lmer(y ~ x + (1 | animal))", "lm(y ~ x, cluster = animal)"} {
-		asked := cohort.Asked{Variables: []string{"y", "x", "animal"}, Questions: []string{question}}
-		c, err := cohort.FromFiles(t.Context(), "", []string{file}, 4, asked)
-		require.NoError(t, err)
+		m := Manifest{Data: file, LiftRules: true, Study: study.Study{Analysis: map[string]string{"q": question}}}
+		c := prepared(t, m, rehearsal.Demo{}).cohort
 
-		owner := map[float64]int{}
-		for h, rows := range c.Tables {
-			for _, animal := range rows.Columns["animal"] {
-				if other, seen := owner[animal]; seen && other != h {
-					t.Fatalf("%s: hospitals %d and %d share a cluster", question, other, h)
-				}
-				owner[animal] = h
-			}
+		// Each hospital numbers its own identifiers, so a divided cluster would count twice.
+		clusters := 0
+		for _, rows := range c.Tables {
+			clusters += len(slices.Compact(slices.Sorted(slices.Values(rows.Columns["Animal"]))))
 		}
-		if len(owner) != 20 || strings.Contains(c.Drafted, "K-") || !strings.Contains(c.Notes[0], "61 rows in the file") {
-			t.Errorf("%s: %d clusters; %s; %q", question, len(owner), c.Drafted, c.Notes)
+		if clusters != 20 || strings.Contains(c.Drafted, "K-") || !strings.Contains(c.Notes[0], "61 rows in the file") {
+			t.Errorf("%s: %d clusters; %s; %q", question, clusters, c.Drafted, c.Notes)
 		}
 	}
 }

@@ -46,6 +46,9 @@ func TestAStalledHospitalStaysInTheSum(t *testing.T) {
 	require.NoError(t, s.makeStudy(4, settings, nil))
 	require.NoError(t, s.addFault(kill))
 
+	defer s.close()
+	require.NoError(t, s.makeHomes())
+	require.NoError(t, s.found())
 	n, err := s.run(t.Context(), silent())
 	require.NoError(t, err)
 

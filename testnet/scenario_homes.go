@@ -1,6 +1,7 @@
 package testnet
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -8,12 +9,13 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
+	"consilium/internal/base/workdir"
 	"consilium/node"
 	"consilium/node/results"
 	"consilium/node/roster"
 	"consilium/node/store"
 	"consilium/paillier"
-	"consilium/testnet/cohort"
+	"consilium/protocol"
 	"consilium/testnet/rig"
 )
 
@@ -32,23 +34,11 @@ func (f *folder) studyFile() string  { return filepath.Join(f.dir, "study.toml")
 
 // scratch returns a private temporary folder, which lasts until the scenario is closed. Patients' rows go nowhere else.
 func (s *scenario) scratch() (string, error) {
-	dir, remove, err := durable.ScratchDir("consilium-testnet-*")
+	dir, remove, err := durable.ScratchDir(workdir.TempPrefix + "homes-*") // no program gets a copy, even if it runs in TMPDIR
 	if err == nil {
 		s.cleanUps = append(s.cleanUps, remove)
 	}
 	return dir, err
-}
-
-// makeHomes gives the scenario its homes.
-func (s *scenario) makeHomes() error {
-	dir, err := s.scratch()
-	if err == nil {
-		s.homes, err = s.writeHomes(dir)
-	}
-	if err != nil {
-		return fmt.Errorf("make the hospitals' homes: %w", err)
-	}
-	return nil
 }
 
 // keep copies into dir what all members know: the roster, the study with its files, a task's model, and the evidence against liars.
@@ -79,27 +69,71 @@ func (f *folder) keep(dir string) error {
 	return nil
 }
 
-// writeHomes makes the homes with their keys, and the roster that all of them sign.
-func (s *scenario) writeHomes(dir string) (*folder, error) {
-	f := &folder{dir: dir}
-	settings, err := s.homeSettings(dir)
+// makeHomes gives each hospital a home with its keys and its policy.
+func (s *scenario) makeHomes() error {
+	dir, err := s.scratch()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	if f.members, err = rig.MakeHomes(dir, settings); err != nil {
-		return nil, err
-	}
-	s.identities = nil
-	for _, m := range f.members {
-		s.identities = append(s.identities, m.ID)
-		f.homes = append(f.homes, m.Home)
-		if s.liftsRules {
-			if err := rig.LiftRules(m.Home); err != nil {
-				return nil, err
-			}
-		}
+	settings, err := s.homeSettings()
+	if err != nil {
+		return err
 	}
 
+	f := &folder{dir: dir}
+	if f.members, err = rig.MakeHomes(dir, settings); err != nil {
+		return fmt.Errorf("make the hospitals' homes: %w", err)
+	}
+	s.homes = f
+	for _, m := range f.members {
+		f.homes = append(f.homes, m.Home)
+		if s.mode != Sim { // whose noise follows from its seed
+			s.identities = append(s.identities, m.ID)
+		}
+
+		// A seed repeats the test patients. The private method has none, and draws the noise of its nominations from the same secret.
+		if s.mode == Sim || s.study == nil || !s.study.Asks() || !s.study.Questions().IsAdaptive() {
+			err = errors.Join(err, rig.SeedDraws(m, s.seed))
+		}
+		if s.liftsRules {
+			err = errors.Join(err, rig.LiftRules(m.Home))
+		}
+	}
+	return err
+}
+
+// homeSettings returns the settings of every home. If nodes run in this process, addresses are found at run time.
+func (s *scenario) homeSettings() ([]node.Settings, error) {
+	settings := make([]node.Settings, len(s.hospitals))
+	for i, name := range s.names() {
+		settings[i] = node.Settings{Name: name, Listen: []string{rig.Loopback}, Data: s.fileOf(protocol.Party(i + 1))}
+	}
+	for i, command := range s.programCommands {
+		settings[i].Program = command
+	}
+	if s.mode != Process {
+		return settings, nil
+	}
+
+	free, err := rig.FreePorts(len(settings))
+	for i, port := range free {
+		settings[i].Listen = []string{fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", port)}
+		settings[i].Addresses = settings[i].Listen
+	}
+	return settings, err
+}
+
+// fileOf returns the file with a hospital's rows of a task, or "" if it generates them, or has imported a table.
+func (s *scenario) fileOf(p protocol.Party) string {
+	if s.files == nil {
+		return ""
+	}
+	return s.files[p-1]
+}
+
+// found signs the roster, and writes it and the study beside the homes.
+func (s *scenario) found() (err error) {
+	f := s.homes
 	var key *paillier.ThresholdKey
 	if s.key != nil {
 		key = s.key.Public
@@ -109,70 +143,22 @@ func (s *scenario) writeHomes(dir string) (*folder, error) {
 		f.roster, err = rig.SignedRoster("testnet", f.members, s.t, key)
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
 
 	text, err := f.roster.Encode()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	files := map[string][]byte{f.rosterFile(): text, f.studyFile(): s.studyText}
 	for name, content := range s.studyFiles {
-		files[filepath.Join(dir, name)] = content
+		files[filepath.Join(f.dir, name)] = content
 	}
 	for name, content := range files {
 		f.public = append(f.public, filepath.Base(name))
 		if err := durable.WriteFile(name, content, 0o600); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return f, s.provideScript(f)
-}
-
-// homeSettings returns the settings of every home. If nodes run in this process, addresses are found at run time, and rows are in
-// memory.
-func (s *scenario) homeSettings(dir string) ([]node.Settings, error) {
-	settings := make([]node.Settings, len(s.hospitals))
-	for i, name := range s.names() {
-		settings[i] = node.Settings{Name: name, Listen: []string{rig.Loopback}}
-	}
-	if s.mode != Process {
-		return settings, nil
-	}
-
-	tables, err := s.tableFiles(dir)
-	if err != nil {
-		return nil, err
-	}
-
-	free, err := rig.FreePorts(len(settings))
-	if err != nil {
-		return nil, err
-	}
-	for i := range settings {
-		address := fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", free[i])
-		settings[i].Listen = []string{address}
-		settings[i].Addresses = []string{address}
-		settings[i].Data = tables[i]
-	}
-	for i, command := range s.programCommands {
-		settings[i].Program = command
-	}
-	return settings, nil
-}
-
-// tableFiles returns the table of each node in a separate process, and writes into dir those that exist only in memory. The name is
-// empty for a node that needs none.
-func (s *scenario) tableFiles(dir string) ([]string, error) {
-	var err error
-	switch {
-	case s.files != nil:
-	case s.cohort == nil:
-		return cohort.TaskFiles(s.study, s.names(), s.folder, dir)
-	case s.cohort.Tables == nil: // the homes import their tables, or a program finds its data
-		s.files = make([]string, len(s.hospitals))
-	default:
-		s.files, err = s.cohort.WriteTables(dir)
-	}
-	return s.files, err
+	return nil
 }

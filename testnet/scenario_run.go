@@ -75,11 +75,6 @@ func (s *scenario) run(ctx context.Context, opt Options) (_ *network, err error)
 		return n, n.simulate(ctx)
 	}
 
-	if s.homes == nil {
-		if err := s.makeHomes(); err != nil {
-			return nil, err
-		}
-	}
 	if err := s.homes.keep(opt.Dir); err != nil {
 		return nil, err
 	}

@@ -71,9 +71,8 @@ type traits struct {
 // aggregation has the defaults of a workload: rounds of secure aggregation that tolerate dropouts.
 type aggregation struct{ *scenario }
 
-func (a aggregation) job(_ context.Context, place job.Place) (*job.Job, error) {
-	place.Together = true
-	return job.With(place, a.study, a.workload.work(place.Self, place.Logger)), nil
+func (a aggregation) job(ctx context.Context, place job.Place) (*job.Job, error) {
+	return job.New(ctx, place, a.study, a.fileOf(place.Self))
 }
 
 func (aggregation) traits() traits { return traits{} }

@@ -2,12 +2,14 @@ package testnet
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"slices"
 	"testing"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -23,6 +25,10 @@ type counting struct {
 func (*counting) work(p protocol.Party, _ *slog.Logger) rounds.Work { return countingWork(p) }
 func (*counting) lastRound() uint64                                 { return 2 }
 func (c *counting) observe(protocol.Party, *rounds.RoundReport)     { c.observed++ }
+
+func (c *counting) job(_ context.Context, place job.Place) (*job.Job, error) {
+	return job.With(place, c.study, countingWork(place.Self)), nil
+}
 
 // countingWork appends each sum to its state.
 type countingWork int64
@@ -54,6 +60,9 @@ func TestNewKindOfWorkload(t *testing.T) {
 	}
 	require.NoError(t, s.addFault("kill:4@1:describe+1"))
 
+	defer s.close()
+	require.NoError(t, s.makeHomes())
+	require.NoError(t, s.found())
 	n, err := s.run(t.Context(), silent())
 	require.NoError(t, err)
 	v, err := c.verify(n)

@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"consilium/model"
 	"consilium/node/job"
 	"consilium/node/roster"
+	"consilium/node/store"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/protocol/spdz"
@@ -310,6 +312,13 @@ func (r *sharesRun) reshare() error {
 	}
 	if c.roster, err = r.folder.rosterOf(left[1:], c.file); err != nil {
 		return fmt.Errorf("make a roster of the remaining hospitals: %w", err)
+	}
+
+	// No real node reshares, and the guard against differencing would insist on the hospital that is gone.
+	for _, h := range left[1:] {
+		if err := os.RemoveAll(filepath.Join(n.homes[h.party-1], store.SumsFile)); err != nil {
+			return err
+		}
 	}
 
 	n.committee.end()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 
+	"consilium/node/job"
 	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/paillier"
@@ -37,6 +38,12 @@ func (s Sums) Run(ctx context.Context, opt Options) (state []byte, largest int64
 			return nil, 0, err
 		}
 	}
+	if err := sc.makeHomes(); err != nil {
+		return nil, 0, err
+	}
+	if err := sc.found(); err != nil {
+		return nil, 0, err
+	}
 	n, err := sc.run(ctx, opt)
 	if err != nil {
 		return nil, 0, err
@@ -53,5 +60,9 @@ type givenWorks struct {
 }
 
 func (g givenWorks) work(p protocol.Party, _ *slog.Logger) rounds.Work { return g.works[p-1] }
+
+func (g givenWorks) job(_ context.Context, place job.Place) (*job.Job, error) {
+	return job.With(place, g.study, g.works[place.Self-1]), nil
+}
 
 func (g givenWorks) lastRound() uint64 { return uint64(g.study.Rounds) }

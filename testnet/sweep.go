@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"runtime"
 	"slices"
 	"sync"
@@ -305,7 +304,7 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 	}
 	run.workDir = x.workDir
 	run.plan = x.plan
-	run.draw = x.draw
+	run.tests = x.tests
 	run.parts = x.parts
 	run.script = x.script
 	run.packWarnings = x.packWarnings
@@ -324,7 +323,8 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 	p := &sweep.Program{
 		Plan:      new(*x.plan),
 		Tables:    x.Tables,
-		Variables: x.Program.Variables,
+		Tests:     x.tests,
+		Variables: x.variables,
 		WithCurve: withCurve,
 		SaveFiles: func(final []byte, dir string) error {
 			run.conclude(ctx, final, studySuffix)
@@ -332,7 +332,7 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 			return run.saveFiles(dir)
 		},
 		Warnings: run.sharingWarnings,
-		Cleanup:  func() { os.RemoveAll(run.dir) },
+		Cleanup:  run.close,
 		Config: func(party protocol.Party) trainer.Config {
 			hospital := max(party, 1)
 			cfg := run.configIn(folders[party], hospital, nil)
@@ -343,9 +343,6 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 			return cfg
 		},
 		Output: func(party protocol.Party) string { return run.lastOutputOf(max(party, 1)) },
-	}
-	for i := range x.Tables {
-		p.Tests = append(p.Tests, x.TestRows(i, x.Seed, x.draw))
 	}
 	return p.Open(ctx), nil
 }

@@ -15,7 +15,6 @@ import (
 	"consilium/cmd/hospital-node/internal/programcmd"
 	"consilium/cmd/hospital-node/internal/studycmd"
 	"consilium/node/migrate"
-	"consilium/testnet"
 )
 
 // execute runs the command line and returns the exit code.
@@ -87,9 +86,4 @@ func migrateSnapshots(cmd *cobra.Command) {
 	if home := cmd.Flags().Lookup("home"); home != nil && home.Value.String() != "" && cmd.Annotations[cli.KeepsRoot] == "" {
 		_ = migrate.Encodings(home.Value.String()) // a snapshot that needs it is then refused, and the node reports why
 	}
-}
-
-// printNoRulesNotice prints that no disclosure rules apply, since one person has all tables on this machine.
-func printNoRulesNotice(a *cli.App) {
-	a.Progressf("%s Counts below 5 stay hidden.", testnet.Unlimited)
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/binary"
 	"encoding/json"
 	"maps"
 	"math"
@@ -23,6 +24,7 @@ import (
 // outcomeOfLine is what a command line has led to, in a rehearsal or as a study.
 type outcomeOfLine struct {
 	Keys       study.Study
+	Program    any // the keys below [program] that are set
 	Dictionary string
 	Answers    []map[string]any
 }
@@ -31,6 +33,12 @@ type outcomeOfLine struct {
 func (o outcomeOfLine) withoutPermitted() outcomeOfLine {
 	o.Keys.Tick, o.Keys.Deadlines = "", study.Deadlines{}
 	o.Keys.Computation = 0 // by which members of different releases find that they would compute otherwise
+	if o.Keys.External != nil {
+		if len(o.Keys.External.Settings) == 0 { // a rehearsal's file has the empty table
+			o.Keys.External.Settings = nil
+		}
+		o.Program, o.Keys.External = study.KeysSet(*o.Keys.External), nil
+	}
 
 	for _, answer := range o.Answers {
 		if o.Keys.Privacy != nil { // each run has its own noise
@@ -57,7 +65,23 @@ func isNear(a, b any, tolerance float64) bool {
 	return a == b
 }
 
+// meanScript has a single weight, which becomes the mean age of all hospitals' patients.
+const meanScript = `import consilium
+import numpy as np
+
+age = consilium.table()["age"]
+age = age[~np.isnan(age)]
+for task in consilium.rounds([("mean", np.zeros(1, "f4"))], ["error"]):
+    error = float(np.abs(age - task.arrays()[0]).mean())
+    task.answer([np.array([age.mean()], "f4")], len(age), len(age), {"error": error})
+`
+
+// answersIn returns the answers in a folder of results, or the weight that meanScript has trained.
 func (w *workspace) answersIn(folder string) []map[string]any {
+	if model := []byte(w.read(filepath.Join(folder, "model.safetensors"))); len(model) > 0 {
+		return []map[string]any{{"mean": float64(math.Float32frombits(binary.LittleEndian.Uint32(model[len(model)-4:])))}}
+	}
+
 	var results struct{ Answers []map[string]any }
 	require.NoError(w.t, json.Unmarshal([]byte(w.read(filepath.Join(folder, "results.json"))), &results))
 	return results.Answers
@@ -72,8 +96,8 @@ func (w *workspace) rehearseLine(tables, flags string, code int) (o outcomeOfLin
 	return o
 }
 
-// conductLine proposes the study to nodes that keep running. Everybody follows the advice that is printed, and consents to all.
-func (w *workspace) conductLine(members []string, flags string) (o outcomeOfLine) {
+// proposeLine proposes the study to nodes that keep running. Everybody follows the advice that is printed, and consents to all.
+func (w *workspace) proposeLine(members []string, flags string) {
 	home := "testnet/" + members[0]
 	proposal := w.start("study propose --home " + home + " " + flags)
 	if proposal.wait() != exitOK {
@@ -88,7 +112,12 @@ func (w *workspace) conductLine(members []string, flags string) (o outcomeOfLine
 			w.run(exitOK, "study approve "+name+" --home testnet/"+member+service.Flags(shown.Consents))
 		}
 	}
-	w.finishAt(members[0], "parity")
+}
+
+// outcomeAt waits for the end of the study at a member.
+func (w *workspace) outcomeAt(member string) (o outcomeOfLine) {
+	home := "testnet/" + member
+	w.finishAt(member, "parity")
 
 	studies, err := catalogue.Read(filepath.Join(w.dir, home))
 	require.NoError(w.t, err)
@@ -108,6 +137,8 @@ func TestARehearsalEndsAsItsStudy(t *testing.T) {
 		asked = "--dictionary dictionary.toml --ask "
 		crude = asked + "'glm(readmitted ~ age, binomial)'"
 		four  = "aachen bern chur dresden"
+
+		script = "--dictionary dictionary.toml --program 'PYTHON mean.py' --rounds 2 --exact"
 	)
 	for name, c := range map[string]struct {
 		example, members, flags string
@@ -123,6 +154,7 @@ func TestARehearsalEndsAsItsStudy(t *testing.T) {
 		"a table with noise":             {"guide", four, asked + "'table(sex, readmitted)' --privacy 1", 0},
 		"an exact model":                 {"ward", four, "--outcome died --without days,months --exact --test-fraction 0", 0},
 		"a private model":                {"guide", four, "--outcome readmitted", 0},
+		"a script":                       {"guide", four, script, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorkspace(t, c.example)
@@ -130,19 +162,32 @@ func TestARehearsalEndsAsItsStudy(t *testing.T) {
 			tables := strings.Join(members, ".csv ") + ".csv"
 			flags := "--name parity " + c.flags
 
+			if c.flags == script {
+				flags = strings.Replace(flags, "PYTHON", long.Torch(t), 1) // which comes with NumPy
+				w.write("mean.py", meanScript)
+			}
+
 			code := exitOK
 			if c.refused > 0 {
 				code = exitFailed
 			}
 			rehearsed := w.rehearseLine(tables, flags, code).withoutPermitted()
-			w.startTestnet(tables)
-			real := w.conductLine(members, flags).withoutPermitted()
+			if c.flags == script { // only then do its nodes run programs
+				w.startTestnet(tables + " " + flags)
+			} else {
+				w.startTestnet(tables)
+				w.proposeLine(members, flags)
+			}
+			real := w.outcomeAt(members[0]).withoutPermitted()
 
 			if !reflect.DeepEqual(rehearsed.Keys, real.Keys) || rehearsed.Dictionary != real.Dictionary {
 				t.Errorf("the rehearsal has\n%+v\n%s\nand the study\n%+v\n%s", rehearsed.Keys, rehearsed.Dictionary, real.Keys, real.Dictionary)
 			}
+			if !reflect.DeepEqual(rehearsed.Program, real.Program) {
+				t.Errorf("the rehearsal's program has %+v, and the study's %+v", rehearsed.Program, real.Program)
+			}
 			var tolerance float64
-			if real.Keys.Reveal != "" { // products of shares are rounded at random
+			if real.Keys.Reveal != "" || c.flags == script { // products of shares, and updates, are rounded at random
 				tolerance = 1e-4
 			}
 			if len(real.Answers) == 0 || !slices.EqualFunc(rehearsed.Answers, real.Answers, func(a, b map[string]any) bool { return isNear(a, b, tolerance) }) {

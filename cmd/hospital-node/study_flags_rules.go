@@ -303,10 +303,6 @@ func (d *design) withoutHelpers() string {
 	return reasonIf(d.kind == programKind && !d.isProposed, "only `hospital-node testnet up` rehearses a program with helpers")
 }
 
-func (d *design) withoutRules() string {
-	return reasonIf(d.kind&(taskKind|programKind) != 0 && !d.isProposed, "this rehearsal applies no disclosure rules")
-}
-
 func (d *design) withoutPack() string {
 	return reasonIf(!d.isProposed && !d.script().IsScript(), "this rehearsal packs nothing, and gives the program a copy of the whole folder")
 }

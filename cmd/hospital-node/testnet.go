@@ -150,9 +150,6 @@ func saveTestnet(dir string, report *testnet.Report, failed error) error {
 }
 
 func printTestnet(a *cli.App, r *testnet.Report) {
-	if r.Questions == nil {
-		printNoRulesNotice(a)
-	}
 	a.Printf("%s", r.ResultsText())
 	a.Printf("%s in mode %s: %d hospitals, %d rounds, %.1f s", r.Name, r.Mode, len(r.Hospitals), len(r.Rounds), r.Seconds)
 	if r.VirtualSeconds != nil {

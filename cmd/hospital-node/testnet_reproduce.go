@@ -99,7 +99,6 @@ func (f *reproduceFlags) check(a *cli.App, given func(string) bool) error {
 }
 
 func runReproduce(ctx context.Context, a *cli.App, f *reproduceFlags) (any, error) {
-	printNoRulesNotice(a)
 	f.Logger = a.Logger()
 	f.Tell = a.Progressf
 	report, text, err := poster.Run(ctx, f.name, f.Options)

@@ -22,7 +22,7 @@ func (o *loader) doubt(f Finding) {
 }
 
 func (f Finding) asDoubt() Finding {
-	f.Decide, f.IsDoubt, f.isBinding = true, true, true
+	f.Decide, f.IsDoubt = true, true
 	return f
 }
 

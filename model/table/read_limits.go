@@ -140,7 +140,7 @@ func (c comparedColumn) judge(f *Finding) {
 	}
 
 	clear(c.target.fates) // nothing is replaced, since the study waits
-	*f = Finding{Decide: true, isBinding: true, Variable: f.Variable, Rows: rows, cells: cells}
+	*f = Finding{Decide: true, Variable: f.Variable, Rows: rows, cells: cells}
 	f.Message = fmt.Sprintf("%s in %s %s beyond a limit of measurement, and taking that limit could change the outcome %s",
 		words.And(harmful), words.Count(rows, "row"), words.Plural(len(harmful), "lies", "lie"), c.event)
 	f.Hint = fmt.Sprintf("in table.toml, write recode.%s = { %s }", tomlKey(f.Variable), strings.Join(pairs, ", "))

@@ -34,13 +34,11 @@ func TestALimitThatCouldChangeTheOutcomeNeedsADecision(t *testing.T) {
 		{"stay", "", ">30", 9, "<nil>"},
 	} {
 		for _, tolerance := range []*Tolerance{nil, {Outcome: []string{"stay"}, Role: AsCompared}} {
-			// As in a rehearsal, which overlooks the most.
 			d, m := parse(t, dictionary, c.mapping)
 			m.Lenient = true
 			m.Options = Options{Training: &Training{Events: []string{c.event}}, Tolerance: tolerance}
 			_, report, err := Read([]byte("stay,planned\n"+strings.Repeat(c.text+",20\n", c.rows)+strings.Repeat("5,6\n50,7\n", 20)), m, d)
 			require.NoError(t, err)
-			report.Overlook()
 
 			if got := fmt.Sprint(report.Err()); !strings.Contains(got, c.want) || strings.Contains(got, "17") {
 				t.Errorf("%s under %s: got %s, want %s", c.text, c.event, got, c.want)

@@ -30,9 +30,9 @@ func (r *run) admit(program string) (data reads.Data, err error) {
 	}
 	site := reads.NewSite(r.Home, program, settings.Archives)
 
-	// Whoever starts a study by hand, or holds all its data, has no approval to repeat.
+	// Whoever starts a study by hand has no approval to repeat.
 	approve := "hospital-node study approve " + r.Study.Name
-	if err := site.CheckApproval(r.dir()); err != nil && r.Person == "" && !r.Together {
+	if err := site.CheckApproval(r.dir()); err != nil && r.Person == "" {
 		return data, fmt.Errorf("%w, approve the study again: `%s`", err, approve)
 	}
 	if !r.Study.ExternalReads().IsFolder() {

@@ -91,7 +91,7 @@ func (questions) about(j *Job) []string {
 	if texts := j.DescribeNominations(j.Study); texts != "" {
 		all = append(all, texts)
 	}
-	if wait := j.startWait(); wait > 0 && !j.began && !j.Together {
+	if wait := j.startWait(); wait > 0 && !j.began {
 		all = append(all, "the training begins once all members have started it, or with a quorum after "+words.ExactDuration(wait))
 	}
 	return all

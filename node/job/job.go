@@ -33,9 +33,6 @@ type Place struct {
 	Roster *roster.Roster
 	Self   protocol.Party
 	Logger *slog.Logger // logs what a program does that trains; nil: no log
-	// Together means that one person holds the tables of all hospitals, as in a testnet. Then no disclosure rule applies, and
-	// earlier sums are not remembered.
-	Together bool
 }
 
 // PlaceOf finds the number of a home's hospital in a roster.
@@ -83,8 +80,6 @@ type Job struct {
 	owners  map[uint64]uint64 // see ownersOf
 	helpers []int             // members without patients in the study
 	charged budget.Patients   // whose budget a private study spends
-
-	isHanded bool // a rehearsal has named its table
 }
 
 // kind has a method for each difference between kinds of study.
@@ -113,7 +108,7 @@ func kindOf(s *study.Study) kind { return kinds[s.Kind()] }
 // here keeps the rows that it began with. Otherwise New reads file or, without one, the hospital's table. The error has every
 // reason why the study cannot run here. The job is returned with it and says what was found.
 func New(ctx context.Context, p Place, s *study.Study, file string) (*Job, error) {
-	j := &Job{Place: p, Study: s, kind: kindOf(s), isHanded: p.Together && file != ""}
+	j := &Job{Place: p, Study: s, kind: kindOf(s)}
 	return j, j.prepare(ctx, file)
 }
 
@@ -122,6 +117,16 @@ func New(ctx context.Context, p Place, s *study.Study, file string) (*Job, error
 func Check(ctx context.Context, p Place, s *study.Study, m *table.Mapping) (*Job, error) {
 	j := &Job{Place: p, Study: s, kind: kindOf(s), seen: m}
 	return j, j.prepare(ctx, "")
+}
+
+// ForTrial only reads this hospital's rows. A trial of a program reveals nothing, so neither the disclosure rules nor the privacy budget
+// can refuse it. The job cannot run.
+func ForTrial(ctx context.Context, p Place, s *study.Study) (*Job, error) {
+	if err := s.Refusal(); err != nil {
+		return nil, err
+	}
+	j := &Job{Place: p, Study: s, kind: kindOf(s)}
+	return j, j.kind.read(ctx, j, "")
 }
 
 func (j *Job) prepare(ctx context.Context, file string) error {
@@ -157,7 +162,7 @@ func (p Place) Refuse(study string, why error) error {
 	return fmt.Errorf("%s cannot take part in %s yet: %w", words.Name(p.Roster.Name(p.Self)), study, NameInAdvice(why, study))
 }
 
-// With returns a job on rows in memory, as in a testnet. No disclosure rule applies.
+// With returns a job on a computation that no study describes, and that reads no table of the home. No disclosure rule applies.
 func With(p Place, s *study.Study, w rounds.Work) *Job {
 	return &Job{Place: p, Study: s, Work: w, kind: kindOf(s)}
 }
@@ -189,8 +194,9 @@ func (j *Job) applyDisclosureRules() (err error) {
 	if j.Helps() { // it has nothing to protect here
 		return nil
 	}
-	if j.Together || j.invented() {
-		j.Work = rounds.Unlimited(j.Work)
+	if w, trains := j.Work.(rounds.Training); trains && j.invented() {
+		w.Program = w.Program.Unlimited()
+		j.Work = w
 		return nil
 	}
 
@@ -218,7 +224,7 @@ func (j *Job) applyDisclosureRules() (err error) {
 
 	// A program's training and test patients are two groups, and each is compared with those of earlier studies.
 	if j.Study.Kind() == study.Program && j.Patients != nil {
-		test, err := j.testRows()
+		test, err := j.TestRows()
 		if err != nil {
 			return err
 		}
@@ -237,8 +243,8 @@ func (j *Job) applyDisclosureRules() (err error) {
 	return j.Sums.Allowed(j.Work)
 }
 
-// testRows marks the rows of the table on which a program tests.
-func (j *Job) testRows() ([]bool, error) {
+// TestRows marks the rows of the table on which a program tests.
+func (j *Job) TestRows() ([]bool, error) {
 	if j.Study.External.Validate {
 		return slices.Repeat([]bool{true}, j.Patients.Rows), nil
 	}
@@ -260,7 +266,7 @@ var errRepeatedPatients = errors.New("differential privacy protects one row at a
 // checkBudget refuses noise that would cost this hospital's patients more than their budget allows. A study that has been charged
 // already passes.
 func (j *Job) checkBudget() error {
-	if j.Study.Privacy == nil || j.Together || j.Helps() || j.NeedsStatement() { // see CheckStatement
+	if j.Study.Privacy == nil || j.Helps() || j.NeedsStatement() { // see CheckStatement
 		return nil
 	}
 	// Noise that is sized for one row does not cover a patient with several. A study that has begun keeps its rows and is not stopped.
@@ -284,7 +290,7 @@ func (j *Job) Bill() budget.Bill {
 
 // withoutReturning returns the rows that the study may use. A private one leaves out the patients who have returned from an earlier cohort.
 func (j *Job) withoutReturning(ctx context.Context, all *table.Table) (_ *table.Table, err error) {
-	if j.Study.Privacy == nil || j.Together {
+	if j.Study.Privacy == nil {
 		return all, nil
 	}
 	if j.charged, err = budget.PatientsOf(ctx, j.Home, j.dir(), j.Table); err != nil {

@@ -12,7 +12,7 @@ import (
 // checkRefusedVariables returns a *policy.LimitError if the study reads something that this hospital refuses. It goes by the names
 // alone if the table could not be read.
 func (j *Job) checkRefusedVariables() error {
-	if j.Helps() || j.Together || j.invented() {
+	if j.Helps() || j.invented() {
 		return nil
 	}
 	rules, err := policy.Of(j.Home)

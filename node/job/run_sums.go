@@ -193,7 +193,7 @@ func EarlierSets(ctx context.Context, home string, own bool) ([]rounds.EarlierSe
 
 // AllowedBy refuses a study that a hospital would refuse because of these sets. Sums of generated rows are not remembered.
 func (j *Job) AllowedBy(sets []rounds.EarlierSet) error {
-	if j.Together || j.invented() {
+	if j.invented() {
 		return nil
 	}
 	return rounds.AllowedBy(j.Roster, j.Study, sets)

@@ -27,7 +27,7 @@ var ErrUnstated = errors.New("its epsilon protects examples, and not patients")
 var ErrUnderstated = errors.New("state a larger number")
 
 // NeedsStatement reports whether the study needs a [Statement] at this hospital.
-func (j *Job) NeedsStatement() bool { return j.Study.ProtectsExamples() && !j.Together && !j.Helps() }
+func (j *Job) NeedsStatement() bool { return j.Study.ProtectsExamples() && !j.Helps() }
 
 // CheckStatement refuses a statement that is missing, that the table contradicts, or that the policy or the budget does not allow.
 func (j *Job) CheckStatement(s Statement) error {
@@ -36,7 +36,7 @@ func (j *Job) CheckStatement(s Statement) error {
 		return nil
 	case s.Examples < 1:
 		return fmt.Errorf("%s needs your statement, since %w. %s Add --examples-per-patient N", j.Study.Name, ErrUnstated, AskForStatement)
-	case s.Examples < j.mostRows():
+	case s.Examples < j.MostRows():
 		return fmt.Errorf("a patient has more than %d of this table's rows: %w, choose one row for each patient with "+
 			`row = "first" or "last" in table.toml, or have the script take its rows from consilium.patients()`, s.Examples, ErrUnderstated)
 	case s.Examples == 1:
@@ -75,8 +75,8 @@ func (j *Job) State(hash, person string, s Statement) error {
 	return budget.State(j.Home, j.Study.Name, hash, person, s.Examples)
 }
 
-// mostRows returns the most rows that one patient has in the study's table, as far as that identifies patients.
-func (j *Job) mostRows() (most int) {
+// MostRows returns the most rows that one patient has in the study's table, as far as that identifies patients.
+func (j *Job) MostRows() (most int) {
 	if j.Patients == nil {
 		return 0
 	}

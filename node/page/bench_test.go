@@ -87,7 +87,7 @@ func newOldHouse(b *testing.B, studies int) (pages *Server, finished, open strin
 		for party := range protocol.Party(3) {
 			publish(proposal.Notice{By: party + 1, Statement: &proposal.Statement{Study: p.ID, Stage: proposal.Ended, Result: p.ID}})
 		}
-		leaveTraces(b, job.Place{Home: home, Roster: f.Roster, Self: 1, Together: true}, p)
+		leaveTraces(b, job.Place{Home: home, Roster: f.Roster, Self: 1}, p)
 		finished = p.ID.String()
 	}
 	open = propose(studies).ID.String()

@@ -14,9 +14,6 @@ import (
 	"consilium/node/store"
 )
 
-// sumsFile is the ledger that [store.AppendSum] writes.
-const sumsFile = "sums.jsonl"
-
 // OutlineSums is [store.ReadSums] for callers that ask only who was in sums. It leaves out each sum that repeats the one before it.
 // No rule for a sum at a model may be made from it.
 func OutlineSums(home string) (outline []store.Sum, err error) {
@@ -55,7 +52,7 @@ func EachSum(home string, visit func(store.Sum)) error {
 
 // eachIntactSum visits the sums before the first line that it cannot read.
 func eachIntactSum(home string, visit func(store.Sum)) (visited int, isComplete bool) {
-	file, err := os.Open(filepath.Join(home, sumsFile))
+	file, err := os.Open(filepath.Join(home, store.SumsFile))
 	if err != nil {
 		return 0, false
 	}

@@ -60,7 +60,7 @@ func TestOutlinesOfRandomLedgersAgreeWithFullReadings(t *testing.T) {
 		}
 		compareSums(t, home, fmt.Sprint("seed ", seed))
 
-		damage(t, random, filepath.Join(home, sumsFile))
+		damage(t, random, filepath.Join(home, store.SumsFile))
 		compareSums(t, home, fmt.Sprint("damaged, seed ", seed))
 	}
 }
@@ -76,7 +76,7 @@ func newTraining(t *testing.T, sums uint64) (home string) {
 
 func TestEveryByteOfARepeatedSumIsChecked(t *testing.T) {
 	home := newTraining(t, 4)
-	file, err := os.OpenFile(filepath.Join(home, sumsFile), os.O_RDWR, 0)
+	file, err := os.OpenFile(filepath.Join(home, store.SumsFile), os.O_RDWR, 0)
 	require.NoError(t, err)
 	defer file.Close()
 	intact, err := os.ReadFile(file.Name())

@@ -31,7 +31,7 @@ type Config struct {
 	// SitOut makes the node follow a round whose log is damaged without dealing or opening, instead of stopping.
 	SitOut bool
 	// Sums guards against differencing: it remembers earlier sums over this hospital's table, and decides which sets of hospitals
-	// are admissible. It is nil for synthetic rows and in testnets.
+	// are admissible. It is nil for synthetic rows.
 	Sums *Sums
 	// Patients says whose budget a study with differential privacy spends. The default is that of all patients of the home.
 	Patients budget.Patients

@@ -8,7 +8,7 @@ import (
 )
 
 // chargeBudget is called before anything is computed. A table's training reserves its cost, and any other training pays in full: once,
-// unless it is resumed on another table. Questions are charged for each sum (see addNoise). Synthetic rows and testnets cost nothing.
+// unless it is resumed on another table. Questions are charged for each sum (see addNoise). Synthetic rows cost nothing.
 //
 // A restored home cannot know which sums it has sent, and pays for all.
 func (p *part) chargeBudget(restored bool) error {

@@ -15,7 +15,7 @@ import (
 	"consilium/internal/base/durable"
 )
 
-// Releases up to 0.10.0 sync few lines of sumsFile, and after a power cut any block of the others may read as zeros. Those are dropped.
+// Releases up to 0.10.0 sync few lines of SumsFile, and after a power cut any block of the others may read as zeros. Those are dropped.
 // Zeros before a line that every release syncs, and damage of any other kind, are not explained by a power cut.
 
 var (
@@ -23,7 +23,7 @@ var (
 	errUnknownSet = errors.New("no line lists its set of hospitals")
 )
 
-// sumEntry is a line of sumsFile, or an intact sum within a line that has zeros.
+// sumEntry is a line of SumsFile, or an intact sum within a line that has zeros.
 type sumEntry struct {
 	sumLine
 	line int    // from 1

@@ -26,7 +26,7 @@ func newLedger(t *testing.T, sums ...string) ledger {
 	return l
 }
 
-func (l ledger) file() string { return filepath.Join(l.home, sumsFile) }
+func (l ledger) file() string { return filepath.Join(l.home, SumsFile) }
 
 func (l ledger) add(sums ...string) {
 	l.t.Helper()

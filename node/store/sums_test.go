@@ -18,7 +18,7 @@ import (
 // it is an error that names the line.
 func TestSumsGoOnBehindACut(t *testing.T) {
 	home := t.TempDir()
-	file := filepath.Join(home, sumsFile)
+	file := filepath.Join(home, SumsFile)
 	sum := func(at string) Sum { return Sum{At: at, Members: []Member{{"key", "va"}}} }
 	add := func(at string) {
 		t.Helper()
@@ -63,7 +63,7 @@ func TestSumsGoOnBehindACut(t *testing.T) {
 // A file that release 0.5.0 began goes on with sets that alternate. Each is listed once more, and all sums are read back.
 func TestASetIsListedOnce(t *testing.T) {
 	home := t.TempDir()
-	file := filepath.Join(home, sumsFile)
+	file := filepath.Join(home, SumsFile)
 	members := []Member{{"k1", "aachen"}, {"k2", "bern"}, {"k3", "chur"}}
 	want := []Sum{{At: "first", Members: members}}
 	released, err := json.Marshal(want[0])
@@ -98,7 +98,7 @@ func TestASetIsListedOnce(t *testing.T) {
 // The line that listed a set is torn just before its end, so the next one has to list the set again.
 func TestATornLineListsNoSet(t *testing.T) {
 	home := t.TempDir()
-	file := filepath.Join(home, sumsFile)
+	file := filepath.Join(home, SumsFile)
 	sum := Sum{At: "first", Members: []Member{{"k1", "aachen"}}}
 	require.NoError(t, AppendSum(home, sum, false))
 	info, err := os.Stat(file)
@@ -119,7 +119,7 @@ func FuzzSums(f *testing.F) {
 	f.Add([]byte(line[:40] + line))
 	f.Add([]byte(line + line[:40] + "\x00\x00" + line))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		all, err := decodeSums(sumsFile, data)
+		all, err := decodeSums(SumsFile, data)
 		if err != nil {
 			return
 		}
@@ -131,7 +131,7 @@ func FuzzSums(f *testing.F) {
 				t.Fatalf("a sum of nobody: %+v", e)
 			}
 		}
-		again, err := decodeSums(sumsFile, intact)
+		again, err := decodeSums(SumsFile, intact)
 		if err != nil || !slices.EqualFunc(again, all, func(a, b sumEntry) bool { return reflect.DeepEqual(a.Sum, b.Sum) }) {
 			t.Fatalf("%d sums, then %d: %v", len(all), len(again), err)
 		}

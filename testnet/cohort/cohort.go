@@ -51,8 +51,8 @@ func (c *Cohort) addTable(ctx context.Context, name string, m *table.Mapping) er
 // cluster, or else a patient, because hospitals never share either.
 func groupRows(all *table.Table, byPatient bool, clusters []string) []int {
 	keyOf := func(row int) uint64 { return uint64(row) }
-	if at := slices.IndexFunc(clusters, func(name string) bool { return all.Columns[name] != nil }); at >= 0 {
-		column := all.Columns[clusters[at]]
+	if at := slices.IndexFunc(clusters, func(name string) bool { return all.Dictionary.Called(name) != nil }); at >= 0 {
+		column := all.Columns[all.Dictionary.Called(clusters[at]).Name]
 		keyOf = func(row int) uint64 { return table.ValueBits(column[row]) }
 	} else if all.Repeats && byPatient {
 		keyOf = func(row int) uint64 { return all.Subjects[row] }
@@ -119,19 +119,6 @@ func assignEvenly(all *table.Table, hospitals int, clusters []string) (owners []
 	return owners
 }
 
-// partition replaces the only table by one for each hospital. owners has the hospital of each row.
-func (c *Cohort) partition(names []string, owners []int) {
-	all := c.Tables[0]
-	c.Names = names
-	c.Tables = nil
-
-	for h := range names {
-		t := all.Select(func(row int) bool { return owners[row] == h })
-		t.Patients = nil // so the seed alone chooses the patients for tests
-		c.Tables = append(c.Tables, t)
-	}
-}
-
 // partNames names the hospitals that get the parts of a single table.
 func partNames(hospitals int) (names []string) {
 	for h := range hospitals {
@@ -181,8 +168,13 @@ func FromTask(ctx context.Context, name, folder string, hospitals int, seed uint
 		if err := c.addTable(ctx, "all", m); err != nil {
 			return nil, err
 		}
-		hospitals = cmp.Or(hospitals, DefaultHospitals)
-		c.partition(partNames(hospitals), assignEvenly(c.Tables[0], hospitals, nil))
+
+		all := c.Tables[0]
+		c.Names, c.Tables = partNames(cmp.Or(hospitals, DefaultHospitals)), nil
+		owners := assignEvenly(all, len(c.Names), nil)
+		for h := range c.Names {
+			c.Tables = append(c.Tables, all.Select(func(row int) bool { return owners[row] == h }))
+		}
 		return c, nil
 	}
 

@@ -22,39 +22,9 @@ func requireDecision(t *testing.T, err error, wanted ...string) {
 	}
 }
 
-func TestARehearsalAsksAboutTheVariablesThatItUses(t *testing.T) {
-	const line = `recode.sodium = { 999 = "" }`
-	file := withColumn(t, "sodium", inTurn("134 137 139 141 144 999"))
-	read := func(file string, about Asked) error {
-		_, err := FromFiles(t.Context(), "", []string{file}, 3, about)
-		return err
-	}
-
-	for _, question := range []string{"lm(age ~ sodium)", "lm(age ~ .)", "nnet(age ~ .)"} {
-		requireDecision(t, read(file, asking(question)), line, "A rehearsal takes a table.toml")
-	}
-	requireDecision(t, read(tempFile(t, "table.toml", fmt.Sprintf("file = %q\n%s", file, line)), asking("nnet(age ~ .)")))
-	requireDecision(t, read(file, asking("lm(age ~ 1)")))
-	requireDecision(t, read(file, asking("nnet(age ~ ., adaptive = TRUE)")))
-
-	answered := asking("nnet(age ~ .)")
-	answered.Answers = Answers{line}
-	requireDecision(t, read(file, answered))
-
-	saved := asking("nnet(age ~ .)")
-	saved.Rules = table.AllDigits
-	requireDecision(t, read(file, saved))
-	requireDecision(t, read(file, asking(`nnet(age ~ . - Sodium, missing = "typical")`)))
-	requireDecision(t, read(file, asking("nnet(age ~ Sodium)")), line)
-
-	unlabelled := tempFile(t, "dictionary.toml", "[variable]\nage = { range = [0, 120] }\nsodium = { range = [0, 1000] }\n")
-	_, err := FromFiles(t.Context(), unlabelled, []string{file}, 3, asking("lm(age ~ .)"))
-	requireDecision(t, err, line)
-}
-
 func TestARehearsalCountsStrayCodesAsMissing(t *testing.T) {
 	file := withColumn(t, "sodium", inTurn(strings.Repeat("134 137 139 141 144 ", 20)+"-9999"))
-	c, err := FromFiles(t.Context(), "", []string{file}, 1, asking("lm(age ~ sodium)"))
+	c, err := readAndDeal(t.Context(), "", []string{file}, 1, asking("lm(age ~ sodium)"))
 	require.NoError(t, err)
 
 	notes := strings.Join(c.Notes, "\n")
@@ -65,26 +35,19 @@ func TestARehearsalCountsStrayCodesAsMissing(t *testing.T) {
 
 func TestARehearsalAsksAboutAllHospitalsAtOnce(t *testing.T) {
 	cells := map[string]string{"a": "0.8 1.1 1.4", "b": "71.5 97.5 124.5", "c": "0.8 1.1 1.4 999"}
-	whole := "site,age,creatinine\n"
 	var files []string
 	for _, site := range []string{"a", "b", "c"} {
 		part := "age,creatinine\n"
 		for row := range 60 {
 			line := fmt.Sprintf("%d,%s\n", 20+row, inTurn(cells[site])(row))
 			part += line
-			whole += site + "," + line
 		}
 		files = append(files, tempFile(t, site+".csv", part))
 	}
 
 	about := asking("lm(age ~ creatinine)")
-	_, err := FromFiles(t.Context(), "", files, 0, about)
+	_, err := readAndDeal(t.Context(), "", files, 0, about)
 	requireDecision(t, err, "b.csv", `confirm.creatinine = ["unit"]`, "c.csv", "999")
-
-	// The whole table does not show that one site has another unit.
-	about.Split = "site"
-	_, err = FromFiles(t.Context(), "", []string{tempFile(t, "all.csv", strings.ReplaceAll(whole, "999", ""))}, 0, about)
-	requireDecision(t, err, "b.csv", `confirm.creatinine = ["unit"]`)
 }
 
 func TestAQuestionComparesItsTables(t *testing.T) {
@@ -114,7 +77,7 @@ func TestAQuestionComparesItsTables(t *testing.T) {
 		}
 
 		questions := []string{c.question}
-		_, err := FromFiles(t.Context(), "", []string{"a.csv", "b.csv", "c.toml"}, 0, Asked{Variables: NamesIn(questions), Questions: questions})
+		_, err := readAndDeal(t.Context(), "", []string{"a.csv", "b.csv", "c.toml"}, 0, Asked{Variables: NamesIn(questions), Questions: questions})
 		if !strings.Contains(fmt.Sprint(err), c.want) {
 			t.Errorf("%s with %q: got %v, want %s", c.question, c.answer, err, c.want)
 		}
@@ -131,7 +94,7 @@ func TestTheLinesThatANodeAsksForHoldInARehearsal(t *testing.T) {
 		require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 	}
 
-	c, err := FromFiles(t.Context(), "", []string{"a.csv", "b.toml"}, 0, Asked{})
+	c, err := readAndDeal(t.Context(), "", []string{"a.csv", "b.toml"}, 0, Asked{})
 	require.NoError(t, err)
 	got := fmt.Sprint(c.Dictionary.Find("Died").Levels, c.Tables[1].Columns["Died"][:3], c.Tables[1].Columns["Weight"][:3])
 	if want := "[no yes] [0 1 NaN] [60 70 80]"; got != want {

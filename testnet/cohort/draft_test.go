@@ -62,7 +62,7 @@ func TestOutcomesThatAreCodedByNumbers(t *testing.T) {
 		if c.given != "" {
 			dictionary = tempFile(t, "d.toml", "[variable]\nage = { range = [0, 99] }\ny = { "+c.given+" }\n")
 		}
-		got, err := FromFiles(t.Context(), dictionary, []string{withColumn(t, "y", inTurn(c.cells))}, 3, c.about)
+		got, err := readAndDeal(t.Context(), dictionary, []string{withColumn(t, "y", inTurn(c.cells))}, 3, c.about)
 		require.NoError(t, err)
 
 		notes := strings.Join(got.Notes, "\n")
@@ -107,7 +107,7 @@ func TestARepeatedPatientNumberIsNoInput(t *testing.T) {
 	} {
 		file := withColumn(t, c.column, func(row int) string { return fmt.Sprintf(c.format, 1000+3*(row%c.distinct)) })
 		c.about.Rules = table.CurrentRules // a new study would first ask about the repeats
-		got, err := FromFiles(t.Context(), "", []string{file}, 3, c.about)
+		got, err := readAndDeal(t.Context(), "", []string{file}, 3, c.about)
 		require.NoError(t, err)
 		if stays := got.Dictionary.Called(c.column) != nil; stays != c.stays {
 			t.Errorf("%+v: drafted %s", c, got.Drafted)
@@ -117,14 +117,14 @@ func TestARepeatedPatientNumberIsNoInput(t *testing.T) {
 
 func TestWrittenTablesKeepInvalidValuesApartFromGaps(t *testing.T) {
 	dictionary := tempFile(t, "d.toml", "[variable]\ny = { range = [0, 10] }\n")
-	c, err := FromFiles(t.Context(), dictionary, []string{withColumn(t, "y", func(row int) string {
+	c, err := readAndDeal(t.Context(), dictionary, []string{withColumn(t, "y", func(row int) string {
 		return []string{"11", "", "5", "6"}[row%4]
 	})}, 1, Asked{})
 	require.NoError(t, err)
 	mappings, err := c.WriteTables(t.TempDir())
 	require.NoError(t, err)
 
-	again, err := FromFiles(t.Context(), dictionary, mappings, 1, Asked{Strict: true})
+	again, err := readAndDeal(t.Context(), dictionary, mappings, 1, Asked{})
 	require.NoError(t, err)
 	if y := again.Tables[0].Columns["y"]; table.CountValues(y, table.IsInvalid) != 60 || table.CountValues(y, table.IsGap) != 60 {
 		t.Errorf("%s; expected 60 invalid values and 60 gaps", table.DescribeCauses(table.MissingCauses("y", y)))

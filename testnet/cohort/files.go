@@ -1,6 +1,7 @@
 package cohort
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -25,9 +26,7 @@ type Asked struct {
 	Questions  []string // as they are written, for the variables that group rows
 	Levels     []string // as for [Cohort.SetLevels]: the draft keeps the rare levels of these variables
 	Population string
-	Complete   any  // the study's key of that name
-	Strict     bool // what a hospital would have to decide stops the answer, also where few patients have it
-	KeepsNames bool // a draft's variables are not renamed as the questions call them
+	Complete   any // the study's key of that name
 
 	Rho float64 // as in [table.Options]
 
@@ -122,56 +121,31 @@ func offsetsOf(questions []string) (only []string) {
 	return slices.DeleteFunc(only, func(name string) bool { return slices.Contains(elsewhere, name) })
 }
 
-// FromFiles reads a user's tables, each a data file or a table.toml. Several tables become one hospital each, named after the
-// file; a single one is partitioned among that many hospitals (0: the default). Without a dictionary it drafts one.
-func FromFiles(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
-	c, left, err := Read(ctx, dictionary, files, hospitals, about)
-	if err == nil && left != nil && slices.Contains(about.Variables, ".") {
-		c.Notes = append(c.Notes, DescribeLeftOut("The dot", left))
-	}
-	return c, err
-}
-
-// Read is [FromFiles], but returns the columns that are no variables instead of noting them.
-func Read(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, []table.LeftOut, error) {
+// Read reads each file, a table or a table.toml, as one hospital's, and refuses what a person has to decide about the variables that are
+// asked for. Without a dictionary it drafts one.
+func Read(ctx context.Context, dictionary string, files []string, about Asked) (*Cohort, error) {
 	if err := CheckSplit(about.Split, len(files)); err != nil {
-		return nil, nil, &input.Error{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
-
-	c, left, err := readFiles(ctx, dictionary, files, about)
-	if err == nil {
-		err = c.makeHospitals(ctx, files, hospitals, about, left)
-	}
-	if err == nil && namesColumn(about.Split) && about.Rules == 0 {
-		err = checkSites(ctx, dictionary, files[0], hospitals, about)
-	}
+	c, _, reports, err := readUndecided(ctx, dictionary, files, about)
 	if err != nil {
-		return nil, nil, &input.Error{Cause: err}
+		return nil, &input.Error{Cause: err}
 	}
 
-	if namesColumn(about.Split) {
-		left = append(left, c.DropSite(about.Split, about.Variables)...)
-	}
-	return c, left, nil
-}
-
-// makeHospitals partitions a single table, and checks the number and the names of the hospitals.
-func (c *Cohort) makeHospitals(ctx context.Context, files []string, hospitals int, about Asked, left []table.LeftOut) error {
-	switch {
-	case len(files) == 1:
-		a, err := c.assignRows(ctx, files[0], about, left, hospitals)
-		if err != nil {
-			return err
+	for _, r := range reports {
+		if about.Variables != nil {
+			r.About(c.Dictionary, about.Variables, about.Population)
 		}
-		if c.partition(a.names, a.owners); a.note != "" {
-			c.Notes = append(c.Notes, a.note)
-		}
-	case hospitals != 0 && hospitals != len(files):
-		return fmt.Errorf("--hospitals is %d, but there are %d tables: leave --hospitals out, or give a single table to partition",
-			hospitals, len(files))
+	}
+	if err := cmp.Or(Undecided(files, reports), CheckNames(c.Names)); err != nil {
+		return nil, &input.Error{Cause: err}
 	}
 
-	return CheckNames(c.Names)
+	c.Notes = DescribeReading(reports, c.Tables, about, dictionary == "")
+	if dictionary == "" && namesColumn(about.Split) {
+		c.DropSite(about.Split, about.Variables)
+	}
+	return c, nil
 }
 
 // CheckNames refuses hospitals that would have the same name.
@@ -218,7 +192,6 @@ func Headers(ctx context.Context, m *table.Mapping) []string {
 
 // Draft reads each file as one hospital's table, and drafts a dictionary that covers them all. It leaves all decisions to their nodes.
 func Draft(ctx context.Context, files []string, about Asked) (*Cohort, []table.LeftOut, error) {
-	about.KeepsNames = true
 	c, left, _, err := readUndecided(ctx, "", files, about)
 	if err != nil {
 		return nil, nil, &input.Error{Cause: err}
@@ -229,20 +202,7 @@ func Draft(ctx context.Context, files []string, about Asked) (*Cohort, []table.L
 	return c, left, nil
 }
 
-// readFiles reads each file as one hospital's table. It also returns the columns that are no variables.
-func readFiles(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, []table.LeftOut, error) {
-	c, left, reports, err := readUndecided(ctx, dictionary, files, asked)
-	if err == nil {
-		err = c.checkDecisions(files, reports, asked)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	c.Notes = DescribeReading(reports, c.Tables, asked, dictionary == "")
-	return c, left, nil
-}
-
-// readUndecided is readFiles, but returns the reports in place of refusing what a person has to decide.
+// readUndecided reads each file as one hospital's table. It also returns the columns that are no variables, and the reports.
 func readUndecided(ctx context.Context, dictionary string, files []string, asked Asked) (*Cohort, []table.LeftOut, []*table.Report, error) {
 	var d *table.Dictionary
 	var mappings []*table.Mapping
@@ -285,7 +245,7 @@ func readUndecided(ctx context.Context, dictionary string, files []string, asked
 	}
 	if d == nil {
 		c.Drafted = Describe(c.Dictionary)
-		if err := c.renameAsAsked(asked, left, reports); err != nil {
+		if err := c.checkAsked(asked, left); err != nil {
 			return nil, nil, nil, err
 		}
 	} else {
@@ -319,49 +279,19 @@ func DescribeReading(reports []*table.Report, tables []*table.Table, asked Asked
 	return lines
 }
 
-// renameAsAsked renames the variables of a drafted dictionary as the questions call them. Questions may use the columns' names in any
-// letter case. For a column that is no variable, the error gives the reason.
-func (c *Cohort) renameAsAsked(asked Asked, left []table.LeftOut, reports []*table.Report) error {
+// checkAsked refuses a name that means several columns of a draft, or a column that is no variable. The error gives the reason.
+func (c *Cohort) checkAsked(asked Asked, left []table.LeftOut) error {
 	if err := CheckTwins(c.Dictionary, left, asked.Variables); err != nil {
 		return err
 	}
 
 	for _, name := range asked.Variables {
-		if name == "hospital" || name == "." { // of strata(hospital) and y ~ .
+		if name == "hospital" || name == "." || c.Dictionary.Called(name) != nil { // of strata(hospital) and y ~ .
 			continue
 		}
-
-		v := c.Dictionary.Called(name)
-		if v == nil {
-			if err := CheckUsable(left, name); err != nil {
-				return err
-			}
-			continue // the question names what was probably meant
+		if err := CheckUsable(left, name); err != nil {
+			return err
 		}
-
-		if v.Name == name || asked.KeepsNames {
-			continue
-		}
-
-		for _, t := range c.Tables {
-			t.Columns[name] = t.Columns[v.Name]
-			if v.File != nil {
-				t.Files[name] = t.Files[v.Name]
-			}
-		}
-
-		if slices.Contains(asked.Variables, v.Name) { // both are asked about
-			also := *v
-			also.Name = name
-			c.Dictionary.Variables = append(c.Dictionary.Variables, also)
-			continue
-		}
-
-		for _, r := range reports {
-			r.Rename(v.Name, name)
-		}
-
-		v.Name = name
 	}
 	return nil
 }

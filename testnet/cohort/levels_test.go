@@ -56,7 +56,7 @@ func TestDraftedAsInR(t *testing.T) {
 		t.Errorf("the data frame is among %q", asked.Variables)
 	}
 
-	c, err := FromFiles(t.Context(), "", []string{file}, 3, asked)
+	c, err := readAndDeal(t.Context(), "", []string{file}, 3, asked)
 	require.NoError(t, err)
 	got := fmt.Sprint(c.Dictionary.Find("hyp").Levels, c.Dictionary.Find("stage").Levels)
 	if want := "[no yes] [I II III]"; got != want {
@@ -84,7 +84,7 @@ func TestRowNamesAndConstantOffsets(t *testing.T) {
 	require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
 
 	read := func(question ...string) (*Cohort, error) {
-		return FromFiles(t.Context(), "", []string{file}, 3, Asked{Variables: NamesIn(question), Questions: question})
+		return readAndDeal(t.Context(), "", []string{file}, 3, Asked{Variables: NamesIn(question), Questions: question})
 	}
 
 	_, err := read("lm(y ~ .)")

@@ -37,7 +37,7 @@ func TestASpooledTableIsReadOnceAndKeepsItsHospital(t *testing.T) {
 	}
 
 	for range 2 {
-		c, err := FromFiles(t.Context(), at("d.toml"), files, 0, Asked{})
+		c, err := readAndDeal(t.Context(), at("d.toml"), files, 0, Asked{})
 		require.NoError(t, err)
 		ages := fmt.Sprint(c.Tables[0].Columns["age"], c.Tables[1].Columns["age"])
 		if !slices.Equal(c.Names, []string{"aachen", "bern", "chur"}) || ages != "[20 25] [30 40 50]" {

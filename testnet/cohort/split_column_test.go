@@ -35,7 +35,7 @@ func TestABareColumnNamesTheHospitals(t *testing.T) {
 		{append(slices.Repeat([]string{"Graz", "Linz"}, 59), "Wels", "Wels"), []string{"graz", "linz", "wels"}, []int{59, 59, 2}},
 	} {
 		file := sites(t, c.values...)
-		got, err := FromFiles(t.Context(), "", []string{file}, 0, Asked{Split: "Site", Variables: []string{"died", "."}})
+		got, err := readAndDeal(t.Context(), "", []string{file}, 0, Asked{Split: "Site", Variables: []string{"died", "."}})
 		require.NoError(t, err)
 
 		var rows []int
@@ -58,7 +58,7 @@ func TestABareColumnNamesTheHospitals(t *testing.T) {
 }
 
 func TestAQuestionMayNameTheColumnOfTheSplit(t *testing.T) {
-	c, err := FromFiles(t.Context(), "", []string{sites(t, "Graz", "Linz", "Wien")}, 3, Asked{Split: "site", Variables: []string{"Site"}})
+	c, err := readAndDeal(t.Context(), "", []string{sites(t, "Graz", "Linz", "Wien")}, 3, Asked{Split: "site", Variables: []string{"Site"}})
 	require.NoError(t, err)
 	if c.Dictionary.Find("Site") == nil {
 		t.Error("the variable is gone")
@@ -81,7 +81,7 @@ func TestRefusalsOfABareColumn(t *testing.T) {
 		{admissions(t), "stay", 0, "hospitals share neither"},
 		{withColumn(t, "patient_id;site", func(row int) string { return fmt.Sprintf("%d;s%d", row/3, row%3) }), "site", 0, "each value of patient_id"},
 	} {
-		_, err := FromFiles(t.Context(), "", []string{c.file}, c.hospitals, Asked{Split: c.split})
+		_, err := readAndDeal(t.Context(), "", []string{c.file}, c.hospitals, Asked{Split: c.split})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("--split %s: got %v, want %q", c.split, err, c.want)
 		}

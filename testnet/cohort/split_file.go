@@ -22,22 +22,20 @@ type Parts struct {
 	Names    []string // of the hospitals
 	Mappings []string // the table.toml of each, beside its CSV file
 	Note     string   // on their sizes; empty for an even split
+
+	source  *table.Mapping
+	records [][]byte  // of the source, below the columns' names
+	owners  []float64 // of each record: see assignRecords
 }
 
-// SplitFile partitions a table as [FromFiles] does, and writes each hospital's part into dir. Unlike [Cohort.WriteTables] it keeps all
-// columns and the spelling of their cells, so any dictionary that fits the table also fits the parts.
+// SplitFile partitions a table among that many hospitals (0: the default), and writes each one's part into dir. It keeps all columns
+// and the spelling of their cells, so any dictionary that fits the table also fits the parts.
 func SplitFile(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*Parts, error) {
 	p, err := splitFile(ctx, dir, dictionary, file, hospitals, about)
 	if err != nil {
 		return nil, &input.Error{Cause: err}
 	}
 	return p, nil
-}
-
-// ofParts returns what is asked of a table's parts. They are in UTF-8, and their table.toml has the answers.
-func (a Asked) ofParts() Asked {
-	a.Encoding, a.Answers = "", nil
-	return a
 }
 
 func isPlainFile(m *table.Mapping) bool {
@@ -63,7 +61,12 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	if dictionary == "" { // only the rows are needed
 		d = &table.Dictionary{}
 	}
-	texts, err := divideRows(ctx, m, d, c.Tables[0], a.owners, len(a.names))
+	records, owners, err := assignRecords(ctx, m, d, c.Tables[0], a.owners)
+	if err != nil {
+		return nil, err
+	}
+	p := &Parts{Names: a.names, Note: a.note, source: m, records: records[1:], owners: owners}
+	texts, err := p.texts(records[0])
 	if err != nil {
 		return nil, err
 	}
@@ -80,7 +83,6 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 		keys["patient"] = keeper.patient
 	}
 
-	p := &Parts{Names: a.names, Note: a.note}
 	var files []durable.File
 	for h, text := range texts {
 		name := a.names[h]
@@ -96,25 +98,19 @@ func splitFile(ctx context.Context, dir, dictionary, file string, hospitals int,
 	return p, durable.WriteFiles(0o600, files...)
 }
 
-// divideRows returns the text of each hospital's part of a source, below the columns' names. owners has the hospital of each row of
-// read, which is that source as a table. Rows that are no patients, such as totals, are left out.
-func divideRows(ctx context.Context, m *table.Mapping, d *table.Dictionary, read *table.Table, owners []int, hospitals int) ([][]byte, error) {
-	records, ownerOfRecord, err := assignRecords(ctx, m, d, read, owners)
-	if err != nil {
-		return nil, err
-	}
-
-	texts := make([][]byte, hospitals)
-	for i, owner := range ownerOfRecord {
+// texts returns each hospital's records below a head. Rows that are no patients, such as totals, are left out.
+func (p *Parts) texts(head []byte) ([][]byte, error) {
+	texts := make([][]byte, len(p.Names))
+	for i, owner := range p.owners {
 		if !math.IsNaN(owner) {
-			texts[int(owner)] = append(texts[int(owner)], records[1+i]...)
+			texts[int(owner)] = append(texts[int(owner)], p.records[i]...)
 		}
 	}
 	for h, rows := range texts {
 		if rows == nil {
-			return nil, fmt.Errorf("%s has too few patients for %d hospitals: use fewer hospitals", m.Source(), hospitals)
+			return nil, fmt.Errorf("%s has too few patients for %d hospitals: use fewer hospitals", p.source.Source(), len(texts))
 		}
-		texts[h] = slices.Concat(records[0], rows)
+		texts[h] = slices.Concat(head, rows)
 	}
 	return texts, nil
 }

@@ -11,7 +11,7 @@ import (
 	"consilium/internal/test/require"
 )
 
-// Read with the dictionary of the whole table, the parts are the hospitals that FromFiles makes of it.
+// Read with the dictionary of the whole table, the parts are the hospitals that readAndDeal makes of it.
 func TestSplitFileMakesTheHospitalsOfADemonstration(t *testing.T) {
 	const dictionary = "[variable.weight]\nrange = [30, 200]\nstep = 0.1\n[variable.sex]\nlevels = [\"male\", \"female\"]\ncodes = [1, 2]\n"
 
@@ -30,12 +30,12 @@ func TestSplitFileMakesTheHospitalsOfADemonstration(t *testing.T) {
 			}
 
 			about := Asked{Split: split, Seed: 1}
-			want, err := FromFiles(t.Context(), "dictionary.toml", []string{"table.toml"}, 3, about)
+			want, err := readAndDeal(t.Context(), "dictionary.toml", []string{"table.toml"}, 3, about)
 			require.NoError(t, err)
 			dir := t.TempDir()
 			parts, err := SplitFile(t.Context(), dir, "dictionary.toml", "table.toml", 3, about)
 			require.NoError(t, err)
-			got, err := FromFiles(t.Context(), "dictionary.toml", parts.Mappings, 0, Asked{})
+			got, err := readAndDeal(t.Context(), "dictionary.toml", parts.Mappings, 0, Asked{})
 			require.NoError(t, err)
 
 			remarks := 0
@@ -82,11 +82,11 @@ func TestPartsKeepTheFormatsOfTheTable(t *testing.T) {
 		parts, err := SplitFile(t.Context(), t.TempDir(), "", file, 0, about)
 		require.NoError(t, err)
 
-		want, err := FromFiles(t.Context(), "", []string{file}, 0, about)
+		want, err := readAndDeal(t.Context(), "", []string{file}, 0, about)
 		require.NoError(t, err)
 		dictionary, err := want.SourceDictionary()
 		require.NoError(t, err)
-		got, err := FromFiles(t.Context(), tempFile(t, "d.toml", string(dictionary)), parts.Mappings, 0, Asked{})
+		got, err := readAndDeal(t.Context(), tempFile(t, "d.toml", string(dictionary)), parts.Mappings, 0, Asked{})
 		require.NoError(t, err)
 		for name, column := range got.Tables[1].Columns {
 			if !reflect.DeepEqual(column, want.Tables[1].Columns[name]) {

@@ -34,7 +34,7 @@ type siteColumn struct {
 // values that an ordinary draft takes for missing.
 func readSites(ctx context.Context, file string, about Asked) (*siteColumn, error) {
 	name := about.Split
-	c, left, err := readFiles(ctx, "", []string{file}, Asked{
+	c, left, _, err := readUndecided(ctx, "", []string{file}, Asked{
 		Variables: []string{name}, Levels: []string{name}, Encoding: about.Encoding, Answers: about.Answers, Rules: table.CurrentRules,
 	})
 	if err != nil {

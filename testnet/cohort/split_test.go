@@ -1,6 +1,7 @@
 package cohort
 
 import (
+	"context"
 	"fmt"
 	"math"
 	"os"
@@ -33,7 +34,7 @@ func admissions(t *testing.T) string {
 func TestSplitSkewsAColumnAndKeepsPatientsTogether(t *testing.T) {
 	file := admissions(t)
 	deal := func(split string, seed uint64) *Cohort {
-		c, err := FromFiles(t.Context(), "", []string{file}, 10, Asked{Split: split, Seed: seed})
+		c, err := readAndDeal(t.Context(), "", []string{file}, 10, Asked{Split: split, Seed: seed})
 		require.NoError(t, err)
 		return c
 	}
@@ -124,9 +125,35 @@ func TestSplitRefusals(t *testing.T) {
 		{"age:1", -1, 1, "at least 2 hospitals"},
 		{"age:1", 0, 3, "a single table"},
 	} {
-		_, err := FromFiles(t.Context(), "", slices.Repeat([]string{file}, c.files), c.hospitals, Asked{Split: c.split})
+		_, err := readAndDeal(t.Context(), "", slices.Repeat([]string{file}, c.files), c.hospitals, Asked{Split: c.split})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}
+}
+
+// readAndDeal reads tables, and divides a single one in memory, as SplitFile must do on disk.
+func readAndDeal(ctx context.Context, dictionary string, files []string, hospitals int, about Asked) (*Cohort, error) {
+	c, err := Read(ctx, dictionary, files, about)
+	if err != nil || len(files) > 1 {
+		return c, err
+	}
+
+	whole, left, _, err := readUndecided(ctx, dictionary, files, about) // it still has the column of a split
+	if err != nil {
+		return nil, err
+	}
+	a, err := whole.assignRows(ctx, files[0], about, left, hospitals)
+	if err != nil {
+		return nil, err
+	}
+
+	c.Names, c.Tables = a.names, nil
+	for h := range a.names {
+		c.Tables = append(c.Tables, whole.Tables[0].Select(func(row int) bool { return a.owners[row] == h }))
+	}
+	if a.note != "" {
+		c.Notes = append(c.Notes, a.note)
+	}
+	return c, nil
 }

@@ -3,7 +3,6 @@ package cohort
 import (
 	"bytes"
 	"compress/gzip"
-	"context"
 	"errors"
 	"io"
 	"math"
@@ -12,7 +11,6 @@ import (
 	"slices"
 
 	"consilium/internal/base/durable"
-	"consilium/model/table"
 	"consilium/node/trainer/reads"
 )
 
@@ -22,50 +20,31 @@ type VerbatimParts struct {
 	Files    []string // by hospital
 }
 
-// SplitVerbatim partitions a table as [FromFiles] does, and writes each hospital's lines into dir, byte for byte. Lines that are no
-// patient's, such as titles and the columns' names, are in every part. It returns nil for a table that is not a file of lines, such as a
-// workbook, a folder or a pipe.
-func SplitVerbatim(ctx context.Context, dir, dictionary, file string, hospitals int, about Asked) (*VerbatimParts, error) {
-	m, err := about.MappingOf(file)
-	if err != nil || !isPlainFile(m) {
-		return nil, err
+// WriteVerbatim writes each hospital's lines into dir, byte for byte. Lines that are no patient's, such as titles and the columns' names,
+// are in every part. It returns nil without parts, and for a table that is not a file of lines, such as a workbook or a folder.
+func (p *Parts) WriteVerbatim(dir string) (*VerbatimParts, error) {
+	if p == nil || !isPlainFile(p.source) {
+		return nil, nil
 	}
-	text, isCompressed, err := readUncompressed(m.Path())
+	text, isCompressed, err := readUncompressed(p.source.Path())
 	if err != nil || bytes.IndexByte(text, 0) >= 0 {
 		return nil, err
 	}
-
-	c, left, err := readFiles(ctx, dictionary, []string{file}, about)
-	if err != nil {
-		return nil, err
-	}
-	a, err := c.assignRows(ctx, file, about, left, hospitals)
-	if err != nil {
-		return nil, err
-	}
-	d := c.Dictionary
-	if dictionary == "" { // only the rows are needed
-		d = &table.Dictionary{}
-	}
-	records, owners, err := assignRecords(ctx, m, d, c.Tables[0], a.owners)
-	if err != nil {
-		return nil, err
-	}
-
-	texts := divideLines(text, records[1:], owners, len(a.names))
+	texts := divideLines(text, p.records, p.owners, len(p.Names))
 	if texts == nil {
 		return nil, nil
 	}
-	p := &VerbatimParts{Original: m.Path()}
+
+	v := &VerbatimParts{Original: p.source.Path()}
 	var files []durable.File
 	for h, part := range texts {
 		if isCompressed {
 			part = reads.Compress(part)
 		}
-		p.Files = append(p.Files, filepath.Join(dir, a.names[h]+".part"))
-		files = append(files, durable.File{Name: p.Files[h], Data: part})
+		v.Files = append(v.Files, filepath.Join(dir, p.Names[h]+".part"))
+		files = append(files, durable.File{Name: v.Files[h], Data: part})
 	}
-	return p, durable.WriteFiles(0o600, files...)
+	return v, durable.WriteFiles(0o600, files...)
 }
 
 // divideLines deals the lines of a file as its records were dealt. It returns nil unless it finds all records, in their order.

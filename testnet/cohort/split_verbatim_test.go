@@ -31,9 +31,9 @@ func TestVerbatimPartsHaveTheLinesOfTheirHospitalsPatients(t *testing.T) {
 
 		for _, split := range []string{"", "ill:0.5"} {
 			about := Asked{Split: split, Seed: 1, Encoding: "windows-1252"}
-			hospitals, err := FromFiles(t.Context(), "", []string{c.file}, 3, about)
+			hospitals, err := readAndDeal(t.Context(), "", []string{c.file}, 3, about)
 			require.NoError(t, err)
-			parts, err := SplitVerbatim(t.Context(), t.TempDir(), "", c.file, 3, about)
+			parts, err := splitVerbatim(t, c.file, 3, about)
 			if parts == nil {
 				t.Fatalf("%s, split %q: no parts (%v)", c.file, split, err)
 			}
@@ -56,4 +56,12 @@ func TestLinesThatLackARecordAreNotDivided(t *testing.T) {
 	if parts := divideLines([]byte("x\n1\n3\n"), records, []float64{0, 1}, 2); parts != nil {
 		t.Errorf("got the parts %q, want none", parts)
 	}
+}
+
+func splitVerbatim(t *testing.T, file string, hospitals int, about Asked) (*VerbatimParts, error) {
+	parts, err := SplitFile(t.Context(), t.TempDir(), "", file, hospitals, about)
+	if err != nil {
+		return nil, err
+	}
+	return parts.WriteVerbatim(t.TempDir())
 }

@@ -10,7 +10,7 @@ import (
 	"consilium/node/study"
 )
 
-// TaskFiles returns the file with each hospital's rows of a study's task, for nodes in separate processes. The task's own files are
+// TaskFiles returns the file with each hospital's rows of a study's task. The task's own files are
 // in folder, and a table that has to be partitioned is written to dir. The names are empty where each node generates its rows.
 func TaskFiles(s *study.Study, hospitals []string, folder, dir string) (files []string, err error) {
 	task := s.ModelTask()

@@ -66,7 +66,7 @@ func entriesText(entries []table.Entry) ([]byte, error) {
 	return text.Bytes(), nil
 }
 
-// WriteTables writes each hospital's rows into a folder, for nodes in separate processes, and returns the table.toml of each. They
+// WriteTables writes each hospital's rows into a folder, and returns the table.toml of each. They
 // fit [Cohort.DictionaryText].
 func (c *Cohort) WriteTables(dir string) (mappings []string, err error) {
 	if dir, err = filepath.Abs(dir); err != nil {

@@ -6,7 +6,6 @@ import (
 	"consilium/model/nnetcall"
 	"consilium/model/table"
 	"consilium/node/study"
-	"consilium/testnet/cohort"
 )
 
 // Demo has the settings of `demo`.
@@ -16,9 +15,6 @@ type Demo struct {
 
 	KeyBits  int  // of the Paillier key; 0: the default
 	FreshKey bool // deal a key instead of using the published one
-
-	// Tables, unless it is nil, has the tables of a program's hospitals, which the caller has already read.
-	Tables *cohort.Cohort
 
 	// EndsWithModel is for a single network. The report's text then ends with its figures, beside those of each hospital alone, and
 	// with what the sums reveal.

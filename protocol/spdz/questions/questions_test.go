@@ -21,7 +21,7 @@ func tables(t testing.TB, data string) (*table.Dictionary, []*table.Table) {
 	var err error
 	if data == "ward" || data == "transplant" {
 		dictionary, files := cases.Invented(t, data, t.TempDir())
-		c, err = cohort.FromFiles(t.Context(), dictionary, files, 0, cohort.Asked{})
+		c, err = cohort.Read(t.Context(), dictionary, files, cohort.Asked{})
 	} else {
 		c, err = cohort.FromTask(t.Context(), data, realdata.Of(t, data), 0, 1)
 	}

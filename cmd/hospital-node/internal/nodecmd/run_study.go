@@ -251,7 +251,6 @@ func (f *runFlags) prepare(ctx context.Context, a *cli.App, home node.Settings, 
 	if err != nil {
 		return fail(err)
 	}
-	place.Together = f.control > 0 && !s.Asks()
 	place.Logger = a.Logger()
 	j, err := f.job(ctx, place, s)
 	if err != nil {
@@ -309,7 +308,7 @@ func (f *runFlags) checkExact(s *study.Study, isBegun bool) error {
 	if f.exact && s.Privacy != nil {
 		return study.ErrExactWithNoise
 	}
-	if f.exact || isBegun || f.control > 0 || !s.TrainsExactly() {
+	if f.exact || isBegun || !s.TrainsExactly() {
 		return nil
 	}
 
@@ -321,7 +320,7 @@ func (f *runFlags) checkExact(s *study.Study, isBegun bool) error {
 }
 
 // checkConsent refuses a study that shows hospitals' own totals or a few patients, unless the person who starts it has agreed. Invented
-// rows need no consent, nor do testnets, which remember no sums.
+// rows need no consent.
 func (f *runFlags) checkConsent(a *cli.App, j *job.Job) error {
 	if j.Sums == nil {
 		return nil
@@ -388,7 +387,7 @@ func (f *runFlags) readFiles() (home node.Settings, r *roster.Roster, byHand *jo
 		return home, nil, nil, err
 	}
 
-	if f.asWritten || f.control > 0 { // a testnet has written the defaults already
+	if f.asWritten {
 		byHand = job.AsWritten(written)
 	} else if byHand, err = job.FindByHand(f.home, written, r.Thresholds()); err != nil {
 		return home, nil, nil, fmt.Errorf("%s: %w", f.study, err)

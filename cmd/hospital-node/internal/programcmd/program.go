@@ -173,7 +173,7 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	var parsed []*table.Table
 	if f.table != "" {
 		exports = []string{f.table}
-		whole, err := cohort.FromFiles(ctx, f.dictionary, exports, 1, cohort.Asked{Strict: true, Encoding: f.Encoding})
+		whole, err := cohort.Read(ctx, f.dictionary, exports, cohort.Asked{Encoding: f.Encoding})
 		if err != nil {
 			return nil, err
 		}

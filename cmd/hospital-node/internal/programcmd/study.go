@@ -135,8 +135,7 @@ func openProgramStudy(ctx context.Context, a *cli.App, dir, name string) (*job.J
 		return nil, nil, err
 	}
 
-	place.Together = true // a trial reveals nothing, so neither the disclosure rules nor the privacy budget apply
-	j, err := job.New(ctx, place, s, "")
+	j, err := job.ForTrial(ctx, place, s)
 	if err != nil {
 		return nil, nil, err
 	}
