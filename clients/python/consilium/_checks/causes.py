@@ -7,6 +7,7 @@ import torch
 
 from .._data import generators
 from .._data.batches import describe_error
+from .._fit import compiled
 from .._fit.learner import sample_readable
 from .._fit.loop_optimiser import SEVERAL_OPTIMISERS
 from .._fit.setup import Setup
@@ -29,6 +30,11 @@ def refusing_by_name() -> Iterator[None]:
             raise
         raise CannotHonour("BatchNorm on a single example", "let batch_size, micro_batch and CONSILIUM_MICRO_BATCH be at least 3, or "
                            'pass norm="group"') from None
+    except RuntimeError as error:
+        if not compiled.needs_cross_entropy(error):
+            raise
+        raise CannotHonour("a cross-entropy within torch.compile(fullgraph=True), which hides what the loss was divided by",
+                           "leave out fullgraph=True") from None
 
 
 @contextlib.contextmanager

@@ -15,12 +15,14 @@ At fixed weights and batches, the joint gradient converges to that of the pooled
 costs accuracy. A layer therefore normalises by the hospital's batch until the evidence is positive that O differs more from J than a
 batch differs from O. From then on it is joint.
 """
-import contextlib, functools, sys
+import contextlib, functools
 from collections.abc import Callable, Iterator, Sequence
 from typing import Any, NamedTuple, Optional
 
 import torch
 from torch.nn import functional
+
+from . import compiled
 
 CONTROL = 0.4  # κ of a pack that records none; model/batchnorm has that of a new one, and its reasons
 RATE = 0.25  # of the moving averages, after the first rounds
@@ -194,5 +196,4 @@ class JointNorms:
             layer.eps = eps
             return _Normalise.apply(input, weight, bias, layer, self, momentum)
 
-        compiler = sys.modules.get("torch._dynamo")  # which could not trace the averages
-        return compiler.disable(batch_norm) if compiler else batch_norm
+        return compiled.never(batch_norm)  # the compiler could not trace the averages

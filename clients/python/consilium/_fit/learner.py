@@ -11,7 +11,7 @@ from .._data.batches import Examples
 from .._model import groupnorm, state
 from .._node import launch
 from .._node.arrays import array
-from . import devices
+from . import compiled, devices
 from .joint_norm import CONTROL, JointNorms
 from .lightning import Progress
 
@@ -72,7 +72,7 @@ def _releasing_activations() -> Iterator[None]:
         return len(saved) - 1
 
     try:
-        with torch.autograd.graph.saved_tensors_hooks(save, saved.__getitem__):
+        with torch.autograd.graph.saved_tensors_hooks(compiled.never(save), saved.__getitem__):
             yield
     finally:
         saved.clear()

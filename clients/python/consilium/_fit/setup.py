@@ -16,7 +16,7 @@ from .._node import corrections, findings, launch
 from .._node.notes import noted
 from .._node.refusal import CannotHonour
 from .._node.start import Start
-from . import class_auc, devices, dpsgd, own_step, poisson, precision
+from . import class_auc, compiled, devices, dpsgd, own_step, poisson, precision
 from .arguments import Arguments
 from .constant import Constant
 from .learner import Learner, sample_readable
@@ -41,6 +41,7 @@ class Setup:
 
         self.loop = Loop(arguments) if arguments.replaces_loop else None
         self._prepare_model()
+        compiled.leave_out_cross_entropy()
 
         self._takes_training_step = corrections.is_recorded(study, corrections.TRAINING_STEP)
         self.table = self._read_table()
