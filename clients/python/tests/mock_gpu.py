@@ -3,7 +3,7 @@
 Like CUDA, it refuses an operation on tensors of two devices. Like cuDNN, it refuses to differentiate a recurrent layer in evaluation
 mode. With TF32, its products have an error that depends on the size of the batch, as the choice of a kernel does.
 """
-import contextlib
+import contextlib, types
 from collections.abc import Iterator
 from typing import Any
 from unittest import mock
@@ -33,6 +33,7 @@ def _placed(result: Any, on_gpu: bool) -> Any:
 class _Device(torch.overrides.TorchFunctionMode):
     def __torch_function__(self, function: Any, types: Any, args: Any = (), kwargs: Any = None) -> Any:
         kwargs, name = kwargs or {}, getattr(function, "__name__", "")
+        kwargs.pop("pin_memory", None)  # which needs CUDA
         attribute = getattr(getattr(function, "__self__", None), "__name__", "")
         operands = tree_flatten((args, kwargs))[0]
         tensors = [value for value in operands if isinstance(value, torch.Tensor)]
@@ -72,7 +73,8 @@ def _refuse_backward(gradient: torch.Tensor) -> None:
 
 @contextlib.contextmanager
 def present() -> Iterator[None]:
-    answers = dict(is_available=True, device_count=1, current_device=0, set_device=None, get_device_name="mock")
+    answers = dict(is_available=True, device_count=1, current_device=0, set_device=None, get_device_name="mock",
+                   get_device_properties=types.SimpleNamespace(total_memory=16 << 30))
     functions: dict[str, Any] = {name: mock.Mock(return_value=value) for name, value in answers.items()}
     with mock.patch.multiple(torch.cuda, is_bf16_supported=lambda including_emulation=True: including_emulation, **functions), _Device():
         yield

@@ -10,6 +10,7 @@ from torch.utils.data import DataLoader, default_collate
 from .. import torchrun
 from .._model.lightning_hooks import BatchHooks
 from . import generators
+from .parcels import Parcel
 from .table import Rows
 
 
@@ -33,12 +34,12 @@ class Examples:
         self.hooks = hooks
         self.max_batch = max_batch  # that of the script's loader, whose examples may be too large or too unequal for more
 
-        # This list is the loader's sampler, and batches refills it in place. One request is a whole batch, so the loader neither batches
-        # nor collates.
+        # This list is the loader's sampler, and _load_by_workers refills it in place. One request is a worker's piece of a batch, so the
+        # loader neither batches nor collates.
         self._requests: list[tuple[list[int], int]] = []
         self._loader: Any = None
         if workers:
-            self._loader = DataLoader(self._source, batch_size=None, sampler=self._requests, collate_fn=lambda batch: batch,
+            self._loader = DataLoader(_Pieces(self._source), batch_size=None, sampler=self._requests, collate_fn=lambda piece: piece,
                                       num_workers=workers, persistent_workers=True, multiprocessing_context="fork")
 
     def __len__(self) -> int:
@@ -71,11 +72,10 @@ class Examples:
         mine = list(indices[torchrun.RANK::torchrun.COUNT])
         size = min(filter(None, (size, self.max_batch)), default=None)
         # The number of batches is rounded up, and the examples are divided evenly among them. Without a size there is one batch.
-        count = -(-len(mine) // (size or len(mine) or 1))
-        self._requests[:] = [(mine[i * len(mine) // count:(i + 1) * len(mine) // count], seed) for i in range(count)]
+        parts = _divide(mine, -(-len(mine) // (size or len(mine) or 1)))
 
         failures: dict[int, str] = {}
-        for batch in self._loader if self._loader is not None else (self._source[request] for request in self._requests):
+        for batch in (self._source[part, seed] for part in parts) if self._loader is None else self._load_by_workers(parts, seed):
             failures.update(batch.failures)
             if batch.indices:
                 yield batch._replace(data=self._prepare(batch.data))
@@ -84,6 +84,24 @@ class Examples:
             self._log_unreadable(found)
         if failures and len(self.unreadable) > max(len(self) // 2, 1):
             raise SystemExit(f"most of the {len(self)} examples cannot be read, such as this one: {next(iter(failures.values()))}")
+
+    def _load_by_workers(self, parts: list[list[int]], seed: int) -> Iterator[Batch]:
+        """A round often has only one batch, so all workers load a piece of each. collate may pad or mix, and gets the whole batch here."""
+        pieces = [_divide(part, min(self._loader.num_workers, len(part))) for part in parts]
+        self._requests[:] = [(piece, seed) for of_part in pieces for piece in of_part]
+        parcels = iter(self._loader)
+
+        for part, of_part in zip(parts, pieces):
+            items, failures = dict[int, Any](), dict[int, str]()
+            for piece, parcel in zip(of_part, parcels):
+                found, failed, states = parcel.open() if parcel else (*self._source.read(piece, seed), _generator_states())
+                items.update(found)
+                failures.update(failed)
+
+            # collate and the forward pass draw the same numbers as without workers. The seed is for the GPU, which no worker uses.
+            self._source.seed(seed, part[-1])
+            _restore_generators(*states)
+            yield self._source.collate(part, items, failures)
 
     def _log_unreadable(self, failures: dict[int, str]) -> None:
         """Logs the first few causes. They may name a patient's file, so the node learns only the count."""
@@ -109,15 +127,46 @@ class Examples:
         return value.to(self._device) if hasattr(value, "to") else value
 
 
-class _Source(torch.utils.data.Dataset):
-    """Maps a request, which is some indices and a seed, to a Batch. It runs in the worker processes, if there are any."""
+def _divide(indices: list[int], count: int) -> list[list[int]]:
+    return [indices[i * len(indices) // count:(i + 1) * len(indices) // count] for i in range(count)]
+
+
+def _generator_states() -> tuple[Any, Any, torch.Tensor]:
+    return random.getstate(), np.random.get_state(), torch.get_rng_state()
+
+
+def _restore_generators(python: Any, numpy: Any, pytorch: torch.Tensor) -> None:
+    random.setstate(python)
+    np.random.set_state(numpy)
+    torch.set_rng_state(pytorch.clone())  # it misreads a view
+
+
+class _Pieces(torch.utils.data.Dataset):
+    """Maps a request to its examples, in a worker process."""
+
+    def __init__(self, source: "_Source") -> None:
+        self._source = source
+
+    def __getitem__(self, request: tuple[list[int], int]) -> Optional[Parcel]:
+        items, failures = self._source.read(*request)
+        try:
+            return Parcel.of((items, failures, _generator_states()))
+        except Exception:  # such as an open file, which only collate reads; the program then loads these examples itself
+            return None
+
+
+class _Source:
+    """Maps a request, which is some indices and a seed, to a Batch."""
 
     def __init__(self, data: Any, collate: Any) -> None:
         self.data, self._collate, self.seeds_by_index = data, collate, True
         self.generators: list[Any] = []
 
     def __getitem__(self, request: tuple[list[int], int]) -> Batch:
-        indices, seed = request
+        return self.collate(request[0], *self.read(*request))
+
+    def read(self, indices: list[int], seed: int) -> tuple[dict[int, Any], dict[int, str]]:
+        """The examples by their indices, and why the others cannot be read."""
         items, failures = {}, {}
         # Seeding takes time, and is skipped for rows of a table without a transform, which draw no random numbers.
         is_random = not isinstance(self.data, Rows) or self.data.reader.augments
@@ -129,6 +178,9 @@ class _Source(torch.utils.data.Dataset):
             except Exception as error:
                 _raise_machine_fault(error)
                 failures[index] = describe_error(error)
+        return items, failures
+
+    def collate(self, indices: list[int], items: dict[int, Any], failures: dict[int, str]) -> Batch:
         readable = [index for index in indices if index in items]
         return Batch(readable, self._collate([items[index] for index in readable]) if items else None, failures)
 
@@ -139,6 +191,8 @@ class _Source(torch.utils.data.Dataset):
         random.seed(int.from_bytes(digest[:32], "little"))
         np.random.seed(np.frombuffer(digest[32:64], "<u4"))
         torch.default_generator.manual_seed(int.from_bytes(digest[64:72], "little"))
+        if torch.cuda.is_initialized():  # never in a worker
+            torch.cuda.manual_seed(int.from_bytes(digest[64:72], "little"))
         for number, generator in enumerate(self.generators):
             generators.seed(generator, int.from_bytes(digest[72:], "little") ^ number)
 

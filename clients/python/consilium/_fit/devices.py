@@ -3,10 +3,12 @@ import contextlib, re, sys, warnings
 from collections.abc import Callable, Iterator
 from typing import Any, Optional
 
+import numpy as np
 import torch
 from torch.utils._pytree import tree_flatten, tree_map
 
 from .. import torchrun
+from . import compiled
 
 # What torch says of tensors on two devices: in general, of an index, and of a convolution's weight.
 _MIXED_DEVICES = re.compile(r"same device|^Input type \(.*\) and weight type \(.*\) should be the same")
@@ -26,6 +28,13 @@ def choose() -> torch.device:
 def describe(device: torch.device) -> str:
     name = f"{device} ({torch.cuda.get_device_name(device)})" if device.type == "cuda" else str(device)
     return name + (f", {torchrun.COUNT} ranks" if torchrun.COUNT > 1 else "")
+
+
+def to_host(vector: torch.Tensor) -> np.ndarray:
+    """A copy from a GPU is fastest into pinned memory, which torch keeps for the next round once the array is dropped."""
+    if vector.device.type == "cpu":
+        return vector.numpy()
+    return torch.empty(len(vector), dtype=vector.dtype, device="cpu", pin_memory=True).copy_(vector).numpy()
 
 
 def choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optional[torch.dtype]:
@@ -54,15 +63,18 @@ def _has_bfloat16() -> bool:
 
 @contextlib.contextmanager
 def for_checks(model: torch.nn.Module) -> Iterator[None]:
-    """Switches off TF32 and bfloat16 within float32 operations, whose mantissas are too short for the checks' tolerances. For a recurrent
-    model it also switches off cuDNN, which refuses a backward pass in evaluation mode."""
-    cudnn = torch.backends.cudnn
-    with contextlib.ExitStack() as stack:
-        def switch(backend: Any, name: str, on: Any, off: Any) -> None:
-            if getattr(backend, name, None) == on:
-                setattr(backend, name, off)
-                stack.callback(setattr, backend, name, on)
+    """Switches off TF32, which is too coarse for the checks' tolerances. For a recurrent model it also switches off cuDNN, which refuses a
+    backward pass in evaluation mode."""
+    with without_tf32(), contextlib.ExitStack() as stack:
+        if any(isinstance(layer, (torch.nn.RNNBase, torch.jit.ScriptModule)) for layer in model.modules()):
+            _switch_off_cudnn(stack, "enabled")
+        yield
 
+
+@contextlib.contextmanager
+def without_tf32() -> Iterator[None]:
+    """Switches off TF32, which cuDNN uses by default, and bfloat16 within float32 operations."""
+    with contextlib.ExitStack() as stack:
         # From torch 2.9 on, each operation has its own precision. The older settings below overwrite these, so they are restored last.
         operations = _operations_with_a_precision()
         for operation in operations:
@@ -73,14 +85,17 @@ def for_checks(model: torch.nn.Module) -> Iterator[None]:
             stack.callback(torch.set_float32_matmul_precision, torch.get_float32_matmul_precision())
             torch.set_float32_matmul_precision("highest")
         with contextlib.suppress(RuntimeError):
-            switch(cudnn, "allow_tf32", True, False)
+            _switch_off_cudnn(stack, "allow_tf32")
         for operation in operations:
             if operation.fp32_precision in ("tf32", "bf16"):
                 operation.fp32_precision = "ieee"
-
-        if any(isinstance(layer, (torch.nn.RNNBase, torch.jit.ScriptModule)) for layer in model.modules()):
-            switch(cudnn, "enabled", True, False)
         yield
+
+
+def _switch_off_cudnn(stack: contextlib.ExitStack, setting: str) -> None:
+    if getattr(torch.backends.cudnn, setting):
+        setattr(torch.backends.cudnn, setting, False)
+        stack.callback(setattr, torch.backends.cudnn, setting, True)
 
 
 def _operations_with_a_precision() -> list[Any]:
@@ -140,10 +155,8 @@ def has_narrow_weights(model: torch.nn.Module) -> bool:
 def full_precision(model: torch.nn.Module) -> Iterator[None]:
     """For comparisons, which the rounding of an autocast would hide. Every autocast converts to float32 instead; switching it off would
     break a step that relies on it to reconcile types. Weights of 16 bits round anyway, and their copies might not fit into memory."""
-    # Compiled code has its types built in. The compiler is slow to import, and a program that has not done so has no such code.
-    set_stance = getattr(getattr(torch, "compiler", None), "set_stance", None) if "torch._dynamo" in sys.modules else None
-    eager = set_stance("force_eager") if set_stance else contextlib.nullcontext()
-    with eager, warnings.catch_warnings(), intercepting_autocast(lambda own: own if has_narrow_weights(model) else torch.float32):
+    # Compiled code has its types built in.
+    with compiled.suspended(), warnings.catch_warnings(), intercepting_autocast(lambda own: own if has_narrow_weights(model) else torch.float32):
         warnings.filterwarnings("ignore", "(?i)in cpu autocast")  # which a checkpoint enters again with that type
         yield
 

@@ -15,7 +15,6 @@ from .. import torchrun
 from .._data.batches import Examples, describe_error
 from .._model import state
 from .._node import launch
-from .._node.arrays import array
 from .._node.notes import noted
 from .._node.start import Start
 from .._node.task import Task, auc
@@ -23,8 +22,10 @@ from . import devices
 from .learner import Learner, Mean, last_operation
 
 MAX_VMAP_EXAMPLES = 64  # examples whose gradients torch.func computes at once, without a micro_batch
-MAX_VALUES = 1 << 22  # of those gradients
+MAX_CPU_VALUES = 1 << 22  # of those gradients, on a CPU
+GPU_PARTS = 16  # on a GPU they take one of so many parts of its memory, and another while they are joined
 CPU_PIECE = 1 << 16  # values of a gradient that are widened to float64 at once, and so stay in the processor's cache
+GPU_PIECE = 1 << 24  # the same on a GPU
 LOGGED_FAILURES = 10
 MIN_PROBED, MAX_PROBED = 10, 32  # patients who have to fail for an outage; with fewer, a few patients' files would decide it
 
@@ -55,6 +56,7 @@ class Clipper:
         self._tied = {name: first[id(value)] for name, value in weights.items() if first.setdefault(id(value), name) != name}
         self._weights = {name: value for name, value in weights.items() if name not in self._tied}
         self._size = sum(value.numel() for value in self._weights.values())
+        self._max_examples = learner.micro_batch or MAX_VMAP_EXAMPLES  # that are mapped together; it falls if they exhaust the memory
 
         # None until torch.func has been compared with a backward pass. In 16 bits the two differ by more than the node allows for.
         # torch.func substitutes only the model's own parameters, and would find no gradient for those of the loss.
@@ -114,19 +116,22 @@ class Clipper:
         self._learner.train_mode()
         total = _ClippedSum(list(self._weights.values()), clip)
 
-        for found in self._gradients([self._learn[p] for p in sample[torchrun.RANK::torchrun.COUNT] if p in self._learn], seed):
-            if skipped := total.add(found) if isinstance(found, Gradient) else total.add_rows(found):
-                self._log_failure("the gradient is not finite", skipped)
-        return functools.reduce(np.add, torchrun.gather(array(total.values)))
+        # The number of patients in a group decides the kernels. With TF32's rounding, one patient would change the others' gradients.
+        with devices.without_tf32():
+            for found in self._gradients([self._learn[p] for p in sample[torchrun.RANK::torchrun.COUNT] if p in self._learn], seed):
+                if skipped := total.add(found) if isinstance(found, Gradient) else total.add_rows(found):
+                    self._log_failure("the gradient is not finite", skipped)
+        return functools.reduce(np.add, torchrun.gather(devices.to_host(total.values)))
 
     def _gradients(self, patients: list[list[int]], seed: int) -> Iterator[Union[Gradient, torch.Tensor]]:
         """The patients' gradients, singly or as the rows of a matrix. Patients wait until enough of them with batches of one form can go
         together."""
         waiting: dict[Any, list[Part]] = {}
-        # room is how many examples may wait for vmap. A patient who would fill more than half of it takes a backward pass instead.
-        room = min(self._learner.micro_batch or MAX_VMAP_EXAMPLES, MAX_VALUES // self._size)
+        max_gradients = _most_values(next(iter(self._weights.values())).device) // self._size
 
         for indices in patients:
+            # room is how many examples may wait for vmap. A patient who would fill more than half of it takes a backward pass instead.
+            room = min(self._max_examples, max_gradients)
             parts = self.parts(self._learner.learn, indices, seed)
             if self._vectorises is False or 2 * len(indices) > room:
                 yield from self._by_backward(parts)
@@ -190,7 +195,9 @@ class Clipper:
             if self._vectorises is None:
                 self._vectorises = self._equals_backward(group[0])
             gradients = self._vmap_gradients(group) if self._vectorises and len(group) > 1 else None
-        except (Exception, SystemExit):  # one patient's fault, or a step that torch.func cannot map
+        except (Exception, SystemExit) as error:  # one patient's fault, or a step that torch.func cannot map
+            if isinstance(error, torch.cuda.OutOfMemoryError):
+                self._max_examples = min(self._max_examples, sum(examples for _, examples in group) // 2)
             # None becomes False: a step that fails its first trial is not mapped again. One that has passed it stays True.
             self._vectorises, gradients = bool(self._vectorises), None
 
@@ -258,16 +265,18 @@ class _ClippedSum:
         sizes, device = [weight.numel() for weight in weights], weights[0].device
         self.values, self._clip = torch.zeros(sum(sizes), dtype=torch.float64, device=device), clip
         self._by_weight = self.values.split(sizes)
-        self._buffer = self.values.new_empty(min(max(*sizes, 1), CPU_PIECE if device.type == "cpu" else MAX_VALUES))
+        self._buffer = self.values.new_empty(min(max(*sizes, 1), CPU_PIECE if device.type == "cpu" else GPU_PIECE))
 
     def add_rows(self, gradients: torch.Tensor) -> int:
-        """Adds each row of a small matrix, and returns how many are not finite."""
-        gradients = gradients.double()
-        norms = gradients.norm(dim=1)
+        """Adds each row of a matrix, and returns how many are not finite."""
+        width = max(GPU_PIECE // len(gradients), 1)  # of the pieces that are widened; a CPU's matrix is a single one
+        norms = torch.stack([piece.double().norm(dim=1) for piece in gradients.split(width, 1)]).norm(dim=0)
         if not (finite := norms.isfinite()).all():
             gradients, norms = gradients[finite], norms[finite]
-        # Each row counts with the factor min(1, clip/norm).
-        self.values += (self._clip / norms.clamp(min=self._clip)) @ gradients
+
+        factors = self._clip / norms.clamp(min=self._clip)  # min(1, clip/norm)
+        for piece, target in zip(gradients.split(width, 1), self.values.split(width)):
+            target += factors @ piece.double()
         return int((~finite).sum())
 
     def add(self, gradient: Gradient) -> int:
@@ -309,6 +318,11 @@ class _Step(torch.nn.Module):
         if type(node).__name__.startswith("NllLoss") and node._saved_reduction == 1:
             loss = loss * node._saved_total_weight.detach() / node._saved_target.numel()
         return loss.reshape(())
+
+
+def _most_values(device: torch.device) -> int:
+    """The limit on the values of all gradients that are mapped together, at four bytes each."""
+    return torch.cuda.get_device_properties(device).total_memory // GPU_PARTS // 4 if device.type == "cuda" else MAX_CPU_VALUES
 
 
 def indices_by_patient(examples: Examples, most: Optional[int] = None) -> dict[int, list[int]]:

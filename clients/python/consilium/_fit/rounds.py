@@ -8,7 +8,6 @@ import torch
 from .._data.table import Rows
 from .._model import state
 from .._node import launch
-from .._node.arrays import array
 from .._node.rounds import rounds
 from .._node.task import Task, auc
 from . import devices
@@ -118,8 +117,18 @@ def _train(learner: Learner, task: Task, joint: dict[str, np.ndarray]) -> tuple[
     else:
         totals = learner.backward(share, task.entropy)
     learner.step_own(settings["rate"])
-    arrays = state.trained(learner.model, joint)
-    for name, value in state.tensors(learner.model).items():
-        if learner.kinds[name] == "weight":
-            arrays[name] = array(torch.zeros_like(value) if value.grad is None else value.grad)
+    gradients = _fetch_gradients(learner)
+    arrays = state.trained(learner.model, joint, without=gradients) | gradients
     return arrays, {"gradient": True, "denominator": totals.denominator, "batch": totals.examples, "has_nan_loss": totals.has_nan_loss}
+
+
+def _fetch_gradients(learner: Learner) -> dict[str, np.ndarray]:
+    """The gradient of each weight. They cross to the host as one vector, since every copy from a GPU waits for it."""
+    weights = {name: value for name, value in state.tensors(learner.model).items() if learner.kinds[name] == "weight"}
+    if not weights:
+        return {}
+
+    gradients = [torch.zeros_like(value) if value.grad is None else value.grad for value in weights.values()]
+    flat = devices.to_host(torch.cat([gradient.detach().reshape(-1) for gradient in gradients]).float())
+    parts = np.split(flat, np.cumsum([value.numel() for value in weights.values()])[:-1])
+    return {name: part.reshape(value.shape) for (name, value), part in zip(weights.items(), parts)}

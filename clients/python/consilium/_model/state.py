@@ -3,7 +3,7 @@
 torch is imported only by the functions that need it.
 """
 import contextlib, fnmatch, numbers, re, warnings
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Container, Iterator, Mapping, Sequence
 from typing import TYPE_CHECKING, Any
 
 import numpy as np
@@ -157,12 +157,14 @@ def assign(model: "torch.nn.Module", arrays: dict[str, np.ndarray]) -> None:
     model.load_state_dict(state, strict=not frozen)
 
 
-def trained(model: "torch.nn.Module", joint: dict[str, np.ndarray]) -> dict[str, np.ndarray]:
+def trained(model: "torch.nn.Module", joint: dict[str, np.ndarray], without: Container[str] = ()) -> dict[str, np.ndarray]:
     """A module's tensors after it has trained from the joint model. One of 16 bits holds only a rounded copy of the joint values, so
-    its change is added to these: the rounding must not count as training. Frozen parameters are not copied."""
+    its change is added to these: the rounding must not count as training. Frozen parameters, and those in without, are not copied."""
     import torch
     found = tensors(model)
     for name, value in _trainable_and_buffers(model, found).items():
+        if name in without:
+            continue
         found[name] = array(value)
         if name in joint and stored_type(value) in ("F16", "BF16"):
             rounded = torch.from_numpy(np.array(joint[name])).to(value.dtype).float().numpy()

@@ -87,17 +87,18 @@ def _reseed_after(owner: Any, name: str, seeds: Iterator[int]) -> None:
 
 
 def _pin_draws(module: Any, owner: Any, name: str) -> None:
-    """Seeds each call of a function of torch. The generator is restored afterwards, since a program may call it once for each patient."""
+    """Seeds each call of a function of torch. The generators are restored afterwards, since a program may call it once for each patient."""
     function = getattr(owner, name)
     draws: Counter[tuple[int, ...]] = Counter()
 
     def draw(*args: Any, **kwargs: Any) -> Any:
-        state = module.get_rng_state()
-        module.default_generator.manual_seed(hash(_count_draw(draws)) % 2**32)
-        try:
+        of_gpus = module.cuda.default_generators if module.cuda.is_initialized() else ()  # a forked worker must not touch them
+        number = hash(_count_draw(draws)) % 2**32
+        with contextlib.ExitStack() as stack:
+            for generator in module.default_generator, *of_gpus:
+                stack.callback(generator.set_state, generator.get_state())
+                generator.manual_seed(number)
             return function(*args, **kwargs)
-        finally:
-            module.set_rng_state(state)
 
     setattr(owner, name, draw)
 
