@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/binary"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"math"
 	"path/filepath"
@@ -27,6 +28,7 @@ type outcomeOfLine struct {
 	Program    any // the keys below [program] that are set
 	Dictionary string
 	Answers    []map[string]any
+	Printed    string
 }
 
 // withoutPermitted removes what a rehearsal may do otherwise than a study.
@@ -78,17 +80,18 @@ for task in consilium.rounds([("mean", np.zeros(1, "f4"))], ["error"]):
 
 // answersIn returns the answers in a folder of results, or the weight that meanScript has trained.
 func (w *workspace) answersIn(folder string) []map[string]any {
-	if model := []byte(w.read(filepath.Join(folder, "model.safetensors"))); len(model) > 0 {
+	answers := w.read(filepath.Join(folder, "results.json"))
+	if model := []byte(w.read(filepath.Join(folder, "model.safetensors"))); answers == "" && len(model) > 0 {
 		return []map[string]any{{"mean": float64(math.Float32frombits(binary.LittleEndian.Uint32(model[len(model)-4:])))}}
 	}
 
 	var results struct{ Answers []map[string]any }
-	require.NoError(w.t, json.Unmarshal([]byte(w.read(filepath.Join(folder, "results.json"))), &results))
+	require.NoError(w.t, json.Unmarshal([]byte(answers), &results))
 	return results.Answers
 }
 
 func (w *workspace) rehearseLine(tables, flags string, code int) (o outcomeOfLine) {
-	w.run(code, "demo "+tables+" --out out "+flags)
+	o.Printed = w.run(code, "demo "+tables+" --out out "+flags)
 	_, err := toml.Decode(w.read("out/homes/study.toml"), &o.Keys)
 	require.NoError(w.t, err)
 	o.Dictionary = w.read("out/homes/dictionary.toml")
@@ -125,6 +128,10 @@ func (w *workspace) outcomeAt(member string) (o outcomeOfLine) {
 	require.NoError(w.t, err)
 	o.Dictionary = string(studies.Entries[0].Dictionary())
 	o.Answers = w.answersIn(filepath.Join(home, "results", "parity*"))
+
+	found, err := service.NewClient(filepath.Join(w.dir, home)).Results(w.t.Context(), studies.Entries[0].Study.Name, service.ResultsView{})
+	require.NoError(w.t, err)
+	o.Printed = found.Text
 	return o
 }
 
@@ -194,6 +201,12 @@ func TestARehearsalEndsAsItsStudy(t *testing.T) {
 				t.Errorf("the rehearsal answers\n%v\nand the study\n%v", rehearsed.Answers, real.Answers)
 			}
 
+			for line := range strings.Lines(real.Printed) {
+				if isRepeatable := real.Keys.Privacy == nil && tolerance == 0; isRepeatable && real.Program == nil && !strings.Contains(rehearsed.Printed, line) {
+					t.Errorf("the study prints %q, and the rehearsal\n%s", line, rehearsed.Printed)
+				}
+			}
+
 			isAnswered := func(answer map[string]any) bool { return answer["refused"] == nil }
 			if refused := slices.DeleteFunc(real.Answers, isAnswered); len(refused) != c.refused {
 				t.Errorf("the refused answers are %v, want %d", refused, c.refused)
@@ -214,4 +227,25 @@ func TestARefusalByARuleNamesTheFlagThatLiftsIt(t *testing.T) {
 
 	w.expect(w.run(exitInput, line+"--privacy 50"), "privacy budget", "--lift-rules")
 	w.run(exitOK, "demo aachen.csv bern.csv chur.csv --ask 'table(sex, arm)' --privacy 50 --lift-rules")
+}
+
+// A draft for questions covers all tables, so no value is out of its range.
+func TestADemoAsksAboutAHospitalWithAnotherUnit(t *testing.T) {
+	w := newWorkspace(t, "guide")
+	all := "site,age,weight\n"
+	for site, factor := range map[string]float64{"a": 1, "b": 2.2, "c": 1} {
+		own := "age,weight\n"
+		for i := range 200 {
+			row := fmt.Sprintf("%d,%.1f\n", 30+i*7%53, factor*(60+float64(i*11%37)+float64(i%10)/10))
+			own, all = own+row, all+site+","+row
+		}
+		w.write(site+".csv", own)
+	}
+	w.write("all.csv", all)
+
+	t.Chdir(w.dir)
+	for _, tables := range []string{"a.csv b.csv c.csv", "all.csv --split site"} {
+		printed := typeCommand(t, exitInput, strings.Fields("demo "+tables+" --ask lm(weight~age)")...)
+		w.expect(printed, "b.csv does not fit", `confirm.weight = ["unit"]`)
+	}
 }

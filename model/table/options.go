@@ -31,6 +31,8 @@ type Options struct {
 	// ListsCodes tells a draft to make categories of the inputs whose few numbers may be no quantity, such as 0, 1 and 9. It is for the
 	// networks that cope with rare and unlisted levels.
 	ListsCodes bool
+	// HasSites tells a draft that its only table has the patients of several hospitals.
+	HasSites bool
 	// Outcomes tells a draft which columns networks predict.
 	Outcomes []Outcome
 	// Named tells a draft which columns the questions name, if it goes to other hospitals. Other drafts have them in Mapping.Asked.
