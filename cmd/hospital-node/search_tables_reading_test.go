@@ -195,7 +195,7 @@ func (e *episode) checkParts(s *study.Study, pooled string) error {
 func (e *episode) checkNewPatients(m *outcome.Model) error {
 	read := func(inputs []string, patients []int) error {
 		mapping := &table.Mapping{File: "new.csv", Lenient: true, Options: table.Options{Tolerance: &table.Tolerance{Predicts: true}}}
-		rows, report, _, err := table.ReadWithLayout(e.Export(drawn.New, patients), mapping, m.Dictionary.Only(inputs))
+		rows, report, _, err := table.ReadNew(e.t.Context(), e.Export(drawn.New, patients), mapping, m.Dictionary.Only(inputs))
 		switch {
 		case err != nil:
 			return err

@@ -60,6 +60,9 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(1, []string{"visits", "privacy"})
 	s.play(101, []string{"visits"}) // a patient is at two hospitals
 	s.play(1, []string{"readmissions", "facilities"})
+	s.play(1043, []string{"ticked-boxes", "bare-semicolons", "privacy"})
+	s.play(85, []string{"yes-or-nothing", "privacy"})
+	s.play(1507, []string{"many-levels", "privacy"})
 }
 
 func TestDrawnTablesAreRead(t *testing.T) {

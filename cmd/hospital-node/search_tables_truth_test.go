@@ -175,6 +175,8 @@ func (e *episode) compareColumn(t *table.Table, v *table.Variable, c *drawn.Colu
 			e.excuse("a number beyond the range is taken for a missing code")
 		case want.isGap() && e.has("--privacy") && c.Role != drawn.Outcome && isCode:
 			e.excuse("a code is left to the private model")
+		case got.isGap() && e.has("--privacy") && c.Role == drawn.Input && e.WritesNothing(c, patient):
+			e.excuse("a level that is written as nothing is left to the private model's indicator of gaps")
 		default:
 			return fmt.Errorf("%s of %q is read as %s in %s, row %d", want, c.Header, got, v.Name, row+1)
 		}

@@ -3,6 +3,7 @@ package table
 import (
 	"bytes"
 	"math/bits"
+	"strings"
 )
 
 // A question with several boxes is exported as the codes of the ticked ones: 2, "1,3" or "1,3,4". A pair of codes looks like a number with
@@ -60,5 +61,19 @@ func (s *sheet) settleLists(l *cellFormats, m *Mapping) {
 	if l.lists.listed&^l.lists.alone == 0 || m.Decimal != "," && s.formatsOfAll().point > 0 {
 		l.isList = true
 		l.comma = 0
+	}
+}
+
+// settleNewLists asks the model instead, since new patients may be too few to show their lists. In a category without decimal levels, a
+// comma separates codes, unless only zeros follow it.
+func (o *loader) settleNewLists() {
+	for _, t := range o.targets {
+		if t.plain == nil || t.variable == nil || t.variable.Levels == nil || strings.Contains(strings.Join(t.variable.Levels, ""), ".") {
+			continue
+		}
+		if l := o.formats[t.plain.at]; !l.lists.isRefuted && l.lists.later > 1<<0 {
+			l.isList = true
+			l.comma = 0
+		}
 	}
 }

@@ -54,3 +54,26 @@ func TestAStudyThatHasBegunKeepsTickedBoxesAsDecimals(t *testing.T) {
 		}
 	}
 }
+
+func TestOneNewPatientsTickedBoxesShowNoDecimalMark(t *testing.T) {
+	for _, c := range []struct {
+		levels, cell string
+		want         float64
+	}{
+		{`"1", "3", "1,3"`, "1,3", 5.46},
+		{`"1", "3"`, "1,3", 5.46},
+		{`"1", "3"`, "1,0", 5460},
+		{`"0.5", "1.5"`, "1,5", 5460},
+	} {
+		for _, separator := range []string{",", "\t"} {
+			d, m := parse(t, "[variable]\nx = { range = [0, 1e9] }\nboxes = { levels = ["+c.levels+"] }", "")
+			m.Lenient = true
+			read, _, _, err := ReadNew(t.Context(), fmt.Appendf(nil, "x%sboxes\n5.460%[1]s%q\n", separator, c.cell), m, d)
+			require.NoError(t, err)
+
+			if got := read.Columns["x"][0]; got != c.want {
+				t.Errorf("%+v, separated by %q: got %v", c, separator, got)
+			}
+		}
+	}
+}

@@ -21,7 +21,7 @@ func (o *loader) doubtLoneLevels() {
 	events := o.mapping.Options.Events
 	outcomes := o.outcomeSources(events)
 	for _, t := range o.targets {
-		if t.variable == nil || t.plain == nil || o.isPrivateInput(t) { // the private model gives a gap its own weight
+		if t.variable == nil || t.plain == nil || o.isPrivateInput(t) { // the private model gives common gaps their own weight
 			continue
 		}
 

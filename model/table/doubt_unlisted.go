@@ -23,6 +23,14 @@ func (r *Report) DoubtUnlistedFlags(t *Table, m *Mapping, nominated map[string][
 		}
 		column := t.WithLevelsOf(&levels.Variable)
 
+		// A hospital that uses both levels has further ones, and no words of its own. A private draft lists only the commonest.
+		uses := func(level float64) bool {
+			return CountValues(column, func(x float64) bool { return x == level }) >= minSharers
+		}
+		if uses(0) && uses(1) {
+			continue
+		}
+
 		// A single word, or one for a missing value, has the shared weight to itself.
 		var own []string
 		for _, one := range f.unknownTexts {

@@ -181,6 +181,12 @@ func (w *World) Rows(site int) (rows []int) {
 	return rows
 }
 
+// WritesNothing reports whether a patient's site writes the patient's level as an empty cell.
+func (w *World) WritesNothing(c *Column, row int) bool {
+	spell := c.cellAt[w.sites[row]]
+	return c.isComplete && spell != nil && spell(c.Values[row]) == " "
+}
+
 var bareName = regexp.MustCompile(`^\pL[\pL\d_.]*$`)
 
 // Term returns the value of --outcome.
