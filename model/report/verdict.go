@@ -60,5 +60,9 @@ func subject(a analysis.Answer) string {
 		model = "A regression"
 	}
 	call, _ := nnetcall.Read(a.Question)
-	return words.Printable(model + " predicts " + cmp.Or(a.Event, call.Outcome.String()))
+	outcome := cmp.Or(a.Event, call.Outcome.String())
+	if _, isSurvival := a.Glance["concordance"]; isSurvival && a.Event != "" {
+		outcome = "the time to " + outcome
+	}
+	return words.Printable(model + " predicts " + outcome)
 }

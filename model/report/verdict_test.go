@@ -29,6 +29,8 @@ func TestTheAnswerComesFirstAndOnlyAGeneratedCallIsLeftOut(t *testing.T) {
 		{generated, tested, false, headline + warning + "It helped.\n"},
 		{generated, tested, true, headline + warning + "It helped.\n" + generated + event},
 		{generated, map[string]analysis.Number{"accuracy": 0.94}, false, "A regression predicts ill = yes: accuracy 0.94.\n" + warning + "It helped.\n"},
+		{generated, map[string]analysis.Number{"concordance": 0.75}, false,
+			"A regression predicts the time to ill = yes: concordance 0.75.\n" + warning + "It helped.\n"},
 		{written, tested, false, figures + warning + "It helped.\n" + written + event},
 	} {
 		a := analysis.Answer{Title: "Question 1", Question: c.call, Glance: c.glance, Network: &result.Network{}}
