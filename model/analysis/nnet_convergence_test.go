@@ -228,7 +228,7 @@ func TestARehearsalUnderTheRulesHoldsBackWhatANodeDoes(t *testing.T) {
 
 	for exact, share := range map[bool]float64{false: disclosure.TestShare, true: 0.1} {
 		a := ask(t, question(t, "nnet(died ~ age, rounds = 1, test = 0.1)", Context{Dictionary: riskFactors, Exact: exact}), tables)[0]
-		if got := float64(a.Glance["nobs.test"]) / 2000; !(math.Abs(got-share) <= 0.04) || !strings.Contains(a.Note, "about 34 %") {
+		if got := float64(a.Glance["nobs.test"]) / 2000; !(math.Abs(got-share) <= 0.04) || strings.Contains(a.Note, "about 34 %") == exact {
 			t.Errorf("exact %v: %v are held back, want %v. %s", exact, got, share, a.Note)
 		}
 	}
