@@ -275,8 +275,14 @@ func (r *tablesReader) checkTables(s *scenario, files []string, reports []*table
 	}
 
 	reports = []*table.Report{whole}
-	if err := cohort.Undecided(given, reports); err != nil || undecided == nil {
-		return reports, err
+	if err := cohort.Undecided(given, reports); err != nil {
+		return nil, err
 	}
-	return nil, cohort.UndecidedInParts(given[0], undecided)
+	if undecided != nil {
+		return nil, cohort.UndecidedInParts(given[0], undecided)
+	}
+	if _, isBySite := cohort.SplitColumn(r.Split); isBySite && s.cohort.Drafted != "" {
+		err = r.parts.CheckUnits(r.ctx, given[0], s.cohort.Dictionary, s.study.VariablesRead())
+	}
+	return reports, err
 }

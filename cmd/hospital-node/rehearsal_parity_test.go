@@ -246,6 +246,6 @@ func TestADemoAsksAboutAHospitalWithAnotherUnit(t *testing.T) {
 	t.Chdir(w.dir)
 	for _, tables := range []string{"a.csv b.csv c.csv", "all.csv --split site"} {
 		printed := typeCommand(t, exitInput, strings.Fields("demo "+tables+" --ask lm(weight~age)")...)
-		w.expect(printed, "b.csv does not fit", `confirm.weight = ["unit"]`)
+		w.expect(printed, "does not fit", `confirm.weight = ["unit"]`)
 	}
 }

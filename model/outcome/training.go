@@ -33,16 +33,19 @@ func TrainingOf(questions, used []string) *table.Training {
 func SetQuestions(options *table.Options, questions, used []string) {
 	options.Training = TrainingOf(questions, used)
 	options.HasStatistics = len(questions) > 0 && options.Training == nil
-	options.Events = EventsOf(questions)
+	options.Events, options.FollowUps = outcomesOf(questions)
 }
 
-// EventsOf returns the left sides of some questions' formulas, without Surv() and the like.
-func EventsOf(questions []string) (events []string) {
+// outcomesOf returns the left sides of some questions' formulas, without Surv() and the like, and the plain survival times among them.
+func outcomesOf(questions []string) (events []string, followUps []table.FollowUp) {
 	var visit func(e formula.Expr)
 	visit = func(e formula.Expr) {
 		if e.Kind == formula.Operator && e.Text == "~" && len(e.Args) == 2 {
-			event, _, _ := unwrap(e.Args[0])
+			event, times, _ := unwrap(e.Args[0])
 			events = append(events, event.String())
+			if names := event.Names(); len(times) == 1 && len(names) == 1 {
+				followUps = append(followUps, table.FollowUp{Time: times[0], Event: names[0]})
+			}
 			return
 		}
 		for _, argument := range e.Args {
@@ -54,7 +57,7 @@ func EventsOf(questions []string) (events []string) {
 		e, _ := analysis.Parse(text) // the question reports a mistake
 		visit(e)
 	}
-	return events
+	return events, followUps
 }
 
 // Subtracted returns the variables that a single network with filled gaps only subtracts from its dot. Their values do not matter.

@@ -92,7 +92,7 @@ func isFine(magnitude float64) bool {
 
 // draftMagnitude sets the magnitude of the table with the middle median, unless the draft needs or has none.
 func (d *drafter) draftMagnitude(v *Variable, opened []*loader) {
-	if v.IsNumbering() || !d.options.ListsCodes && !d.options.HasSites && len(opened) < 2 {
+	if v.IsNumbering() || !d.options.ListsCodes && len(opened) < 2 {
 		return
 	}
 
@@ -167,6 +167,7 @@ func (o *loader) doubtUnit(t *target, values []float64) {
 	o.doubt(Finding{
 		Variable: t.name,
 		Message:  sign,
+		IsUnit:   true,
 		Answers: []Answer{
 			{Meaning: "it has another unit, and is converted", Line: converts},
 			{Meaning: "this hospital does without it", Line: key + ` = ""`},

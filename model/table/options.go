@@ -31,8 +31,6 @@ type Options struct {
 	// ListsCodes tells a draft to make categories of the inputs whose few numbers may be no quantity, such as 0, 1 and 9. It is for the
 	// networks that cope with rare and unlisted levels.
 	ListsCodes bool
-	// HasSites tells a draft that its only table has the patients of several hospitals.
-	HasSites bool
 	// Outcomes tells a draft which columns networks predict.
 	Outcomes []Outcome
 	// Named tells a draft which columns the questions name, if it goes to other hospitals. Other drafts have them in Mapping.Asked.
@@ -54,6 +52,8 @@ type Options struct {
 	HasStatistics bool
 	// Events has the outcomes of all questions, as expressions.
 	Events []string
+	// FollowUps has those that are survival times.
+	FollowUps []FollowUp
 	// Tolerance is set for a network with tolerant = TRUE or adaptive = TRUE. Unlike Training, it changes values.
 	Tolerance *Tolerance
 	// Rho is the ρ of zCDP that a private network spends, which decides how small a heap it finds. 0 stands for that of ε = 3.

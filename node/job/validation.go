@@ -113,7 +113,7 @@ func Validate(ctx context.Context, home string, models []*fitted.Model) []string
 
 	switch {
 	case !isScored:
-		return append(lines, "The study is not affected. Correct the table or its table.toml, and `hospital-node data add` validates again.")
+		return append(lines, "The study is not affected. `hospital-node data add FILE` validates again, on a corrected or larger table.")
 	case models[0].Privacy != nil:
 		return append(lines, "These figures are exact, and epsilon does not cover them. The node sends them to nobody.")
 	}

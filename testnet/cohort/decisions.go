@@ -1,9 +1,11 @@
 package cohort
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"consilium/model/table"
 )
@@ -40,4 +42,25 @@ func UndecidedInParts(file string, err error) error {
 	err = fmt.Errorf("in the hospitals' parts, %v.\nSuch a line holds for all of %s, in a table.toml that is given in its place. To "+
 		"convert the values of one hospital, give each a table of its own", err, filepath.Base(file))
 	return table.WithQuestions(err, questions)
+}
+
+// CheckUnits compares the hospitals' parts of a file in some variables of its draft. Their nodes cannot notice another unit in a variable
+// without a magnitude, and the whole file gives none if it mixes very different units.
+func (p *Parts) CheckUnits(ctx context.Context, file string, drafted *table.Dictionary, variables []string) error {
+	_, _, reports, err := readUndecided(ctx, "", p.Mappings, Asked{})
+	if err != nil { // the nodes have read the parts, so only this draft has failed
+		return ctx.Err()
+	}
+
+	isSettled := func(f table.Finding) bool {
+		v := drafted.Called(f.Variable)
+		return !f.IsUnit || v == nil || v.Magnitude > 0 || !slices.Contains(variables, v.Name)
+	}
+	for _, r := range reports {
+		r.Findings = slices.DeleteFunc(r.Findings, isSettled)
+	}
+	if err := Undecided(p.Mappings, reports); err != nil {
+		return UndecidedInParts(file, err)
+	}
+	return nil
 }

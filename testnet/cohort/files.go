@@ -217,7 +217,6 @@ func readUndecided(ctx context.Context, dictionary string, files []string, asked
 	options := asked.draftOptions()
 	options.Tolerance = outcome.ToleranceOf(asked.Questions, outcome.Selection{Population: asked.Population, Complete: asked.Complete})
 	options.Rho = asked.Rho
-	options.HasSites = namesColumn(asked.Split)
 	options.Rules = asked.Rules
 	options.AsksDoubts = asked.Rules == 0
 	_, clusters := clustersOf(asked.Questions)
