@@ -125,7 +125,7 @@ func TestManifestWithItsOwnFiles(t *testing.T) {
 
 	task, _ := model.EmbeddedFile("synthetic")
 	files := map[string]string{"mine.toml": strings.Replace(string(task), `name = "synthetic"`, `name = "mine"`, 1)}
-	manifest := "name = \"own\"\nfaults = [\"kill:beta@1:open+1\"]\n[study]\ntask = \"mine.toml\"\nrounds = 2\n" + untested
+	manifest := "name = \"own\"\nlift_rules = true\nfaults = [\"kill:beta@1:open+1\"]\n[study]\ntask = \"mine.toml\"\nrounds = 2\n" + untested
 	for i, name := range []string{"alpha", "beta", "gamma"} {
 		table, err := model.SyntheticTable(9, i, 3)
 		require.NoError(t, err)
