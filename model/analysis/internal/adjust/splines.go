@@ -356,7 +356,7 @@ var inverses = map[string]func(float64) float64{
 // foundIntervals returns the groups that have to be counted once the knots were withFoundKnots at percentiles, which is after the
 // question's other groups were counted.
 func (c splineModel) foundIntervals(state engine.State) []engine.Group {
-	// A demonstration has no disclosure rules, and the intervals between given knots were counted with the other groups.
+	// An exact question has no disclosure rules, and the intervals between given knots were counted with the other groups.
 	if c.call.Exact || !slices.ContainsFunc(c.splines, func(n design.SplineTerm) bool { return n.Knots == nil && n.DF > 1 }) {
 		return nil
 	}

@@ -254,7 +254,7 @@ func (w weighted) Result(state engine.State) result.Answer {
 		}
 	}
 
-	// A demonstration is not refused for a dominant weight, so it warns instead.
+	// An exact question is not refused for a dominant weight, so it warns instead.
 	note := ""
 	if w.exact && ofWeights.Scalar(engine.KeyLargest) > smallestArm/disclosure.FewestPatients {
 		note = " The largest weight is more than a tenth of a group's total weight: the answer rests on few patients."

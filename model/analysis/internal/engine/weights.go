@@ -34,7 +34,7 @@ type WeightedGroup struct {
 // WeightedGroups returns the groups whose weights are checked: all patients, those at each level, and those that numbers separate.
 func (spec *Spec) WeightedGroups(state State, exact bool) []WeightedGroup {
 	all := []WeightedGroup{{}}
-	// A demonstration has no disclosure rules. It needs only the largest weight of all patients, for the answer.
+	// An exact question has no disclosure rules. It needs only the largest weight of all patients, for the answer.
 	if exact {
 		return all
 	}

@@ -27,7 +27,7 @@ type Regression struct {
 	fit.Model
 	Sandwich       *fit.Sandwich // nil: model-based standard errors
 	Weighted       bool          // patients have weights
-	Exact          bool          // a demonstration, in which one person has all tables and no disclosure rule applies
+	Exact          bool          // an exact question, in which one person has all tables and no disclosure rule applies
 	LikelihoodOnly bool          // the fit is part of another method, which needs neither the null model nor the AUC
 }
 

@@ -26,7 +26,7 @@ type ChainedEquations struct {
 	covariates []covariate // the question's variables, as the imputation models use them
 	M          int
 	strata     bool // each hospital has an intercept of its own in these models, as in the question
-	perturbs   bool // completed tables are resampled and jittered, except in a demonstration: see [ChainedEquations.mix]
+	perturbs   bool // completed tables are resampled and jittered, except in an exact question: see [ChainedEquations.mix]
 	text       string
 	memory     *completedCache
 }

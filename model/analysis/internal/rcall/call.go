@@ -164,7 +164,7 @@ type Context struct {
 	// Population is the condition that chooses patients. Nil chooses all.
 	Population *formula.Expr
 	// Exact asks for survival by day and for quartiles to the last digit. These show when single patients died, or their
-	// values, so they are for demonstrations. Otherwise intervals are coarse.
+	// values, so only comparisons with R set it. Otherwise intervals are coarse.
 	Exact bool
 	// Coefficients asks for regressions that show only their coefficients. They are computed on shares: see analysis.Equations.
 	Coefficients bool

@@ -5,7 +5,7 @@
 // It reveals the number of exits in at most 65 pieces of the time axis, the mean and variance of the times in pieces of at least ten
 // exits, the events and censorings of each group in each interval, the mean time of at least ten events among as many censorings, and
 // the summed statistics of the tests. Each hospital computes these statistics from its own exact times. Only exact questions, which
-// are for demonstrations, count by day.
+// are for comparisons with R, count by day.
 //
 // # The search for intervals
 //

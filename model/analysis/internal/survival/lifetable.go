@@ -17,7 +17,7 @@ import (
 type LifeTable struct {
 	Outcome
 	By    *table.Variable // nil: all patients are one group
-	Exact bool            // a row for every time, as in a demonstration
+	Exact bool            // a row for every time, as in an exact question
 	kept  []int           // the levels of By that are groups; nil: all
 }
 
