@@ -39,7 +39,7 @@ func TestPrintedCommandsRun(t *testing.T) {
 	t.Parallel()
 
 	export := "age,died\n"
-	for i := range 60 {
+	for i := range 600 {
 		export += fmt.Sprintf("%d,%s\n", 30+i*7%50, []string{"no", "yes"}[i%3/2])
 	}
 	work := t.TempDir()

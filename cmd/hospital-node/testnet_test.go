@@ -282,7 +282,7 @@ func TestTestnetWithItsOwnFiles(t *testing.T) {
 	dir := t.TempDir()
 	task, _ := model.EmbeddedFile("synthetic")
 	files := map[string]string{"mine.toml": strings.Replace(string(task), `name = "synthetic"`, `name = "mine"`, 1)}
-	manifest := "[study]\ntask = \"mine.toml\"\nrounds = 2\n"
+	manifest := "lift_rules = true\n[study]\ntask = \"mine.toml\"\nrounds = 2\n"
 	for i, name := range []string{"alpha", "beta", "gamma"} {
 		table, err := model.SyntheticTable(9, i, 3)
 		require.NoError(t, err)
