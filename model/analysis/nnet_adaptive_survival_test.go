@@ -225,6 +225,29 @@ func TestAPrivateSurvivalModelToleratesAbsences(t *testing.T) {
 	}
 }
 
+// Frail patients are admitted more often, and no input shows who is frail. A row's risk is then higher than the average patient's.
+func TestAPrivateSurvivalModelPredictsTheRiskOfRows(t *testing.T) {
+	const admissions = 4
+	tables := followedTables(1, 4000, 0.3)
+	all := &table.Table{Dictionary: followUp, Columns: map[string][]float64{}}
+	for h, frail := range followedTables(2, 6400, 0.9) {
+		for name, values := range frail.Columns {
+			tables[h].Columns[name] = append(tables[h].Columns[name], values...)
+			all.Columns[name] = append(all.Columns[name], tables[h].Columns[name]...)
+		}
+		for row := range frail.Rows {
+			tables[h].Subjects = append(tables[h].Subjects, uint64(h<<32+1<<20+row/admissions))
+		}
+		tables[h].Rows += frail.Rows
+		all.Rows += tables[h].Rows
+	}
+
+	a := survivalAnswer(t, followedCall, tables, 1, nil)
+	if got := riskRatio(t, a.Model, all, 365); !(math.Abs(got-1) <= 0.1) {
+		t.Errorf("the mean risk of the rows is %.2f of the true one", got)
+	}
+}
+
 func TestANegativeSurvivalTimeEntersNoPrivateSum(t *testing.T) {
 	n := privateNetwork(t, followUp, followedCall, 3, 4)
 	rows := followedTables(1, 40, 1)[0]
@@ -255,7 +278,7 @@ func TestSameBitsOfAPrivateSurvivalModel(t *testing.T) {
 	require.NoError(t, err)
 
 	digest := sha256.Sum256(state)
-	if got, want := hex.EncodeToString(digest[:8]), "4c3685bb1ea5cf01"; got != want {
+	if got, want := hex.EncodeToString(digest[:8]), "4c2d2e85ff3cc09e"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 
@@ -263,7 +286,7 @@ func TestSameBitsOfAPrivateSurvivalModel(t *testing.T) {
 	for number := range 100 {
 		total += n.training.Adaptive.Share(number)
 	}
-	if sums := n.questions.Rounds(); sums != 34 || !(math.Abs(total-1) <= 1e-12) {
-		t.Errorf("%d sums have %v of the charge, want 34 with all of it", sums, total)
+	if sums := n.questions.Rounds(); sums != 35 || !(math.Abs(total-1) <= 1e-12) {
+		t.Errorf("%d sums have %v of the charge, want 35 with all of it", sums, total)
 	}
 }

@@ -43,12 +43,7 @@ func (f Fit) checkSurvival() Sum {
 	vector := func(row, v []float64) {
 		score := scoresWithout(row)[0]
 		place := (clip((score-weights[0])/sd, outermostHazardBin) + outermostHazardBin) / hazardBinWidth
-		byInterval, eventAt := f.expectedEvents(score, row)
-
-		// A row that expects more counts as censored where it has expected that much, which bounds it without a bias.
-		expected := num.Sum(byInterval)
-		observed := num.Indicator(eventAt >= 0 && expected <= largest)
-		expected = min(expected, largest)
+		observed, expected := f.boundedEvents(score, row)
 
 		if bin, isBin := index(math.Round(place), scoreBins); isBin {
 			v[bin] = observed - expected

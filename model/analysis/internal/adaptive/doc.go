@@ -15,7 +15,7 @@
 //	moments      1     4         a whitening of the features, with a ridge as in AdaSSP (Wang 2018)
 //	gradient     22    the rest  the weights, by Nesterov's steps
 //	check        1     7         their calibration, and the model's quality
-//	mean         1     3         except for a survival time, where needed: what the mean prediction lacks of the mean over the rows
+//	mean         1     3         where needed: what the mean prediction lacks of the mean over the rows
 //
 // Neighbouring tables differ by one added or removed patient. Patients enter only through [Sum.EachPatient], whose vectors each depend
 // on one patient's rows and on the state. The caller clips them to a norm of 1, and adds the Gaussian noise for [Problem.Share] of the

@@ -41,7 +41,7 @@ func (f Fit) countedRows(rows float64) float64 {
 func (f Fit) needsMean() bool { return f.countedRows(math.Inf(1)) > 0 }
 
 // meanResidual sums the residuals of the rows, with far wider bounds than the gradients have. It then counts those rows, and divides each
-// among several classes by its probabilities.
+// among several classes by its probabilities. Of a survival time it counts the events.
 func (f Fit) meanResidual() Sum {
 	outputs, maxRows := f.outputs(), 1+f.furtherRows
 	reach := f.countedRows(maxRows) * f.family().largest
@@ -55,15 +55,19 @@ func (f Fit) meanResidual() Sum {
 	vector := func(row, v []float64) {
 		means := f.means(scoresOf(f.weights, f.design(row)))
 		residuals := f.residuals(means, row)
-		if f.isLinear() { // whose tail must not be winsorised here
+		counted := []float64{1}
+		switch {
+		case f.isLinear(): // whose tail must not be winsorised here
 			residuals[0] = means[0] - f.numbers[len(f.numbers)-1].standardise(row, math.Inf(1))
+		case f.isSurvival():
+			observed, expected := f.boundedEvents(means[0], row)
+			residuals[0], counted[0] = expected-observed, observed
+		case outputs > 1:
+			counted = means
 		}
-		copy(v, shorten(num.Multiple(-f.countedRows(rows)/reach, residuals), 1))
 
-		if outputs == 1 {
-			means[0] = 1
-		}
-		copy(v[outputs:], num.Multiple(rowsWeight*min(rows, maxRows)/maxRows, means))
+		copy(v, shorten(num.Multiple(-f.countedRows(rows)/reach, residuals), 1))
+		copy(v[outputs:], num.Multiple(rowsWeight*min(rows, maxRows)/maxRows, counted))
 	}
 
 	learn := func(next *Fit, r revealed) {
@@ -84,13 +88,15 @@ func (f *Fit) shiftMeans(totals, rows []float64) {
 	f.weights = slices.Clone(f.weights)
 	f.shift = norm(totals) / num.Sum(rows)
 
-	switch change := totals[0] / rows[0]; f.Classes {
-	case 1:
+	switch change := totals[0] / rows[0]; {
+	case f.isSurvival(): // the model has expected 1 − change of each event
+		f.weights[0] -= num.Log(max(minShrinkage, min(1/minShrinkage, 1-change)))
+	case f.Classes == 1:
 		f.weights[0] += change
 		if f.Quality.IsMeasured() {
 			f.Quality.Hits = max(0, min(1, f.Quality.Hits+float64(f.hitsByShift*clip(change, 2*trialShift))))
 		}
-	case 2:
+	case f.Classes == 2:
 		h, _ := f.storedHistogram() // Load has demanded it
 		risk := h.meanRisk(h.risks(f.weights[0], f.Quality.Slope))
 		risk += max(-(1-minShrinkage)*risk, min((1-minShrinkage)*(1-risk), change))

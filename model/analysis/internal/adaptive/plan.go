@@ -46,7 +46,7 @@ func (p Problem) sumsOf(s stage) int {
 		return 0
 	case (s == shapesStage || s == centresStage) && p.Curves == 0, s == meanStage && !p.isLinear() && !p.isCurrent():
 		return 0
-	case s == timesStage && !p.isSurvival(), s == meanStage && p.isSurvival():
+	case s == timesStage && !p.isSurvival():
 		return 0
 	case s == nominationStage && (!p.isCurrent() || p.categories() == 0):
 		return 0

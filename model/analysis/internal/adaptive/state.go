@@ -239,7 +239,7 @@ func (f Fit) isComplete() bool {
 		return false
 	case f.stage() == meanStage:
 		_, hasHistogram := f.storedHistogram()
-		return f.needsMean() && (hasHistogram || f.Classes != 2)
+		return f.needsMean() && (hasHistogram || f.Classes != 2 || f.isSurvival())
 	}
 	return true
 }

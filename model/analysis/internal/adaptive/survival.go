@@ -161,6 +161,14 @@ func (f Fit) expectedEvents(score float64, row []float64) (expected []float64, e
 	return expected, -1
 }
 
+// boundedEvents returns a row's observed and expected events. A row that expects more than the largest residual counts as censored where it
+// has expected that much, which bounds it without a bias.
+func (f Fit) boundedEvents(score float64, row []float64) (observed, expected float64) {
+	byInterval, eventAt := f.expectedEvents(score, row)
+	expected, largest := num.Sum(byInterval), f.family().largest
+	return num.Indicator(eventAt >= 0 && expected <= largest), min(expected, largest)
+}
+
 // hazardBeforeEvent returns the mean part of an interval's cumulative hazard that has passed before an event within it.
 func hazardBeforeEvent(whole float64) float64 {
 	if whole < 1e-4 { // the quotient would lose its digits
@@ -233,6 +241,3 @@ func (f Fit) eventShare() float64 { return f.classes[1] / num.Sum(f.classes) }
 
 // Events returns the noisy number of the patients who have had the event before the end of the follow-up.
 func (f Fit) Events() float64 { return min(f.eventShare(), num.Sum(f.baseline.events)) * f.patients }
-
-// HasRepeats reports whether the survey has found patients with several rows.
-func (f Fit) HasRepeats() bool { return f.furtherRows > 0 }

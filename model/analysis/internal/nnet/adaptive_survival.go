@@ -44,21 +44,17 @@ const (
 )
 
 // survivalFlaws returns what limits the absolute risks of a model of a survival time.
-func survivalFlaws(f adaptive.Fit) (flaws []curve.Flaw) {
+func survivalFlaws(f adaptive.Fit) []curve.Flaw {
 	if f.Time == nil {
 		return nil
 	}
 
-	if needed := max(eventsForRisks, eventsPerNeeded*f.MinEvents()); f.Events() < needed {
-		flaws = append(flaws, curve.Flaw{Summary: fmt.Sprintf(
-			"Absolute risks need about %s events, and there are fewer: their mean is often off by more than a tenth.", about(needed))})
+	needed := max(eventsForRisks, eventsPerNeeded*f.MinEvents())
+	if f.Events() >= needed {
+		return nil
 	}
-	if f.HasRepeats() {
-		flaws = append(flaws, curve.Flaw{
-			Summary: "Some patients have several rows but count once, so the risk of a row may be higher or lower than predicted.",
-		})
-	}
-	return flaws
+	return []curve.Flaw{{Summary: fmt.Sprintf(
+		"Absolute risks need about %s events, and there are fewer: their mean is often off by more than a tenth.", about(needed))}}
 }
 
 // about returns a noisy count as readers see it.
