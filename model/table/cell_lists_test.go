@@ -77,3 +77,17 @@ func TestOneNewPatientsTickedBoxesShowNoDecimalMark(t *testing.T) {
 		}
 	}
 }
+
+func TestTickedBoxesInAnUnusedColumnShowNoDecimalMark(t *testing.T) {
+	for unused, want := range map[string]float64{"1,3|1|2|3|2,3": 5.46, "71,3|68|80,2": 5460} {
+		d, m := parse(t, "[variable]\nx = { range = [0, 1e9] }", "")
+		m.Lenient = true
+		rows := invent("x\tunused", 40, func(row int) string { return "5.460\t" + inTurn(unused)(row) })
+		read, _, _, err := ReadNew(t.Context(), []byte(rows), m, d)
+		require.NoError(t, err)
+
+		if got := read.Columns["x"][0]; got != want {
+			t.Errorf("beside %s: got %v, want %v", unused, got, want)
+		}
+	}
+}

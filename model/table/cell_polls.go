@@ -105,14 +105,27 @@ func (s *sheet) usualMark() byte {
 	return '.'
 }
 
-// markOfAllColumns polls the used and the unused columns, once.
+// markOfAllColumns polls the used and the unused columns, once. The commas of ticked boxes have no vote.
 func (o *loader) markOfAllColumns() poll {
-	if o.allMarks == nil {
-		columns := make([]int, len(o.sheet.names))
-		for at := range columns {
-			columns[at] = at
-		}
-		o.allMarks = new(o.poll(markBallot, o.sheet.formatsOfAll(), columns, o.sheet.usualMark()))
+	if o.allMarks != nil {
+		return *o.allMarks
 	}
+
+	each := make([]cellFormats, len(o.sheet.names))
+	_, _ = o.sheet.eachPatientRow(func(_ int, cells [][]byte) { // the rows have been read without an error
+		for at := range each {
+			each[at].add(cells[at])
+		}
+	}, nil)
+
+	var all cellFormats
+	var columns []int
+	for at := range each {
+		if o.sheet.settleLists(&each[at], o.mapping); !each[at].isList {
+			all.addEvidence(&each[at])
+			columns = append(columns, at)
+		}
+	}
+	o.allMarks = new(o.poll(markBallot, &all, columns, o.sheet.usualMark()))
 	return *o.allMarks
 }
