@@ -54,7 +54,7 @@ class Metrics(unittest.TestCase):
                 before, trained = measure(task.arrays()), train(task.arrays())
                 task.answer(trained, 1, 1, dict(zip(names, (*before, *measure(trained)))))
         except StopIteration as end:
-            return {fault.split()[2] for fault in end.value}
+            return {fault.text.split()[2] for fault in end.value}
 
     def tables(self):
         """A strong signal, a weak one, and an outcome of 2 %."""

@@ -170,7 +170,7 @@ class Hooks(unittest.TestCase):
             def train_dataloader(self):
                 return torch.utils.data.DataLoader(DATA)
 
-        self.assertRegex(faults(Loads()), "^For the author: train_dataloader is ignored[^|]*$")
+        self.assertRegex(faults(Loads()), "^note: train_dataloader is ignored[^|]*$")
 
 
 class Quantised(nn.Module):

@@ -110,8 +110,8 @@ class Tuned(nn.Module):
 class Modules(unittest.TestCase):
     def test_the_author_learns_what_is_ignored(self):
         optimiser, validation = faults(Tuned()).split("|")
-        self.assertRegex(optimiser, "^For the author: configure_optimizers is ignored.*pass consilium.fit epochs=")
-        self.assertRegex(validation, "^For the author: validation_step is ignored")
+        self.assertRegex(optimiser, "^note: configure_optimizers is ignored.*pass consilium.fit epochs=")
+        self.assertRegex(validation, "^note: validation_step is ignored")
 
     def test_an_evaluation_frees_the_activations_behind_a_kept_loss(self):
         model = Tuned()

@@ -28,6 +28,12 @@ TABLE = dict(rows="marker,ill,size\n" + "".join(f"{x},{['no', 'yes'][int(y)]},{x
 X, Y = torch.tensor(MARKER, dtype=torch.float32)[:, None], torch.tensor(ILL).long()
 
 
+def summarise(finding):
+    """One line for a test to search, which begins with the kind unless the approvers read the finding."""
+    label = {"note": "note: ", "unverified": f"unverified that {finding['claim']}: "}
+    return label.get(finding["kind"], "") + finding["text"]
+
+
 def run(program, rounds=({},), rows="", planned=200, **start):
     """Runs a program as it is packed, and then for some rounds. The model's values are the first ones, plus a round's "shift". It
     returns the program's frames, each with its values, and its log."""
@@ -46,6 +52,8 @@ def run(program, rounds=({},), rows="", planned=200, **start):
 
     def write(head, arrays=()):
         frames.append({**head, "values": np.concatenate([np.zeros(0, "f4"), *arrays])})
+        if "findings" in head:
+            frames[-1]["faults"] = list(map(summarise, head["findings"]))
 
     data_patients.patients_of_rows.cache_clear()
     torch.manual_seed(0)
@@ -392,7 +400,7 @@ class GeneralForm(unittest.TestCase):
                 (nn.Identity(), lambda m, b: m(b[0]).sum(), data, "not the weighted mean"),
                 (nn.BatchNorm1d(2), cross_entropy, data, "BatchNorm"),
                 (nn.Identity(), lambda m, b: m(b[0]).round().mean(), data, "gradient is zero"),
-                (nn.Identity(), lambda m, b: (m(b[0]) * torch.rand(1)).mean(), data, "could not be verified.*random"),
+                (nn.Identity(), lambda m, b: (m(b[0]) * torch.rand(1)).mean(), data, "unverified.*random"),
                 (nn.Identity(), cross_entropy, None, r"regardless of patient.*patients\(\)")]:
             model = nn.Sequential(nn.Linear(1, 2), layer)
             before = np.concatenate([value.reshape(-1) for value in model.state_dict().values()])

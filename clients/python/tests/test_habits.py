@@ -186,4 +186,4 @@ class Metrics(unittest.TestCase):
         def measure(model, batch):
             return {"first": batch[1].reshape(2, -1).mean()}
 
-        self.assertRegex(faults(line(), step=squared_error, measure=measure, micro_batch=10), "^It could not be verified that the metrics")
+        self.assertRegex(faults(line(), step=squared_error, measure=measure, micro_batch=10), "^unverified that the metrics")

@@ -88,4 +88,4 @@ class State(unittest.TestCase):
 
         (packed,), _ = run(program, [], **TABLE)
         self.assertEqual([finding["kind"] for finding in packed["findings"]], ["warning", "note", "differs", "differs"])
-        self.assertEqual(packed["faults"][1], "For the author: " + packed["findings"][1]["text"])
+        self.assertEqual([finding["name"] for finding in packed["findings"]], ["", "", "norm", "batch"])

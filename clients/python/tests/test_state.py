@@ -92,7 +92,7 @@ class Findings(unittest.TestCase):
     def test_two_large_examples_are_never_in_memory_with_a_micro_batch_of_one(self):
         large = "loader = data.DataLoader([(X[i], Y[i], torch.zeros(1).expand(2**20)) for i in range(12)], 12)"
         (fault,) = stepping(large, "assert len(out) == 1", ", micro_batch=1")
-        self.assertRegex(fault, "^It could not be verified .* fit into memory")
+        self.assertRegex(fault, "^unverified .* fit into memory")
 
 
 class Refusals(unittest.TestCase):

@@ -118,7 +118,7 @@ class TrainingStep(unittest.TestCase):
                      lambda m, x, y: functional.poisson_nll_loss(m(x), y), lambda m, x, y: (m(x)[:, 0] - y[:, None]).square().mean()):
             (packed,) = self.pack(step)
             self.assertEqual(packed["corrections"], [])
-            self.assertIn("training_step is not used, because it broadcasts", " ".join(packed["faults"]))
+            self.assertRegex({found["name"]: found["text"] for found in packed["findings"]}["training_step"], "because it broadcasts")
 
     def test_another_step_is_warned_of_if_it_depends_on_the_origin(self):
         def ranking(m, x, y):

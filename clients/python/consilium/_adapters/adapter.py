@@ -8,6 +8,7 @@ import numpy as np
 from .._checks import client_metrics
 from .._node import findings
 from .._node.arrays import array
+from .._node.findings import Finding
 from .._node.rounds import rounds as node_rounds
 
 GUESSED = findings.note(
@@ -18,7 +19,7 @@ MAX_LISTED = 8
 
 def rounds(model: dict[str, Any], metrics: list[str], kinds: dict[str, str]) -> Iterator[Any]:
     """consilium.rounds for a client. kinds is empty unless the model is a PyTorch module."""
-    faults: list[str] = []
+    faults: list[Finding] = []
     if not kinds:
         kinds = dict.fromkeys(statistics(model), "statistic")
         if kinds and "0" in model:

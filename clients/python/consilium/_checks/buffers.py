@@ -7,6 +7,7 @@ from .._fit.fingerprints import steady_mode
 from .._fit.learner import Learner
 from .._model import groupnorm, state
 from .._node import findings
+from .._node.findings import Finding
 from .pooling import DIFFERS, tolerance_of
 from .weights import list_names
 
@@ -14,9 +15,9 @@ MAX_EXACT = 2**24  # of the integers in the float32 of a frame
 GROWTH = 4  # the mean factor of the weights, at which a running maximum moves
 
 
-def find_faults(learner: Learner, indices: list[int], has_micro_batches: bool) -> list[str]:
-    """Sentences for the program's author. The examples are one batch."""
-    buffers, faults = _buffers(learner), list[str]()
+def find_faults(learner: Learner, indices: list[int], has_micro_batches: bool) -> list[Finding]:
+    """Findings for the program's author. The examples are one batch."""
+    buffers, faults = _buffers(learner), list[Finding]()
 
     if rounded := [name for name, value in buffers.items()
                    if value.dtype in (torch.int32, torch.int64) and (value.float().to(value.dtype) != value).any()]:

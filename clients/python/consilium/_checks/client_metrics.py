@@ -9,11 +9,13 @@ from typing import Any
 
 import numpy as np
 
-from .._node import seeds
+from .._node import findings, seeds
 from .._node.arrays import array
+from .._node.findings import Finding
 
-IGNORES_MODEL = ("The metric %s ignores the model that the client receives, or is measured after its local training, so it does not "
-                 "describe the joint model. Load the received model and measure it before training, or leave the metric out of --metrics.")
+IGNORES_MODEL = findings.warning(
+    "The metric %s ignores the model that the client receives, or is measured after its local training, so it does not "
+    "describe the joint model. Load the received model and measure it before training, or leave the metric out of --metrics.")
 MAX_NAMED = 5
 
 _LOSS = re.compile("loss|mse|mae|r2", re.IGNORECASE)  # any change of the weights changes these
@@ -42,8 +44,8 @@ class _Trial:
             self.model = _copy(dict(zip(self.model, arrays)))
 
 
-def try_metrics(model: Mapping[str, Any], metrics: list[str], kinds: dict[str, str]) -> Generator[_Trial, None, list[str]]:
-    """Yields tasks for the client, and returns sentences for its author."""
+def try_metrics(model: Mapping[str, Any], metrics: list[str], kinds: dict[str, str]) -> Generator[_Trial, None, list[Finding]]:
+    """Yields tasks for the client, and returns findings for its author."""
     def play(number: int, received: Model, train: bool = False) -> Generator[_Trial, None, _Trial]:
         seeds.seed_from_entropy(0)
         task = _Trial(number, received, train)

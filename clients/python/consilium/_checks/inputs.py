@@ -4,13 +4,16 @@ from typing import Any
 import torch
 
 from .._fit.constant import MIN_UNCOMMON
+from .._node import findings
+from .._node.findings import Finding
 
-COPIES_TARGET = ("One of the model's inputs equals the target, up to its scale, in all examples that were tried. If it is the outcome, the "
-                 "model can simply copy it, and its metrics mean nothing. Remove it from the inputs.")
+COPIES_TARGET = findings.warning(
+    "One of the model's inputs equals the target, up to its scale, in all examples that were tried. If it is the outcome, the "
+    "model can simply copy it, and its metrics mean nothing. Remove it from the inputs.")
 
 
-def find_faults(batch: Any) -> list[str]:
-    """Sentences for the program's author. The batch is that of the short form: the model's arguments, and then the target."""
+def find_faults(batch: Any) -> list[Finding]:
+    """Findings for the program's author. The batch is that of the short form: the model's arguments, and then the target."""
     if not isinstance(batch, (list, tuple)) or not all(isinstance(part, torch.Tensor) and part.ndim for part in batch):
         return []
     *arguments, target = batch

@@ -6,6 +6,7 @@ import torch
 
 from .._data import generators, split
 from .._node import findings, seeds
+from .._node.findings import Finding
 
 SAMPLE = 12  # indices that are compared
 FIXED_LENGTH = findings.differs(
@@ -13,8 +14,8 @@ FIXED_LENGTH = findings.differs(
     "differ from the pooled one. Let __len__ return a multiple of len(patients), and let the index choose the patient.")
 
 
-def find_faults(data: Any) -> list[str]:
-    """Sentences for the program's author."""
+def find_faults(data: Any) -> list[Finding]:
+    """Findings for the program's author."""
     for dataset in _of_stated_length(data):
         name, period = type(dataset).__name__[:60], _period(dataset)
         if _ignores_index(dataset):

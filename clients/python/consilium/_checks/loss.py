@@ -8,14 +8,19 @@ from .._data.table import Table
 from .._fit import own_step
 from .._fit.learner import Learner, Mean, skip_reshaping
 from .._fit.short_form import Supervised
+from .._node import findings
+from .._node.findings import Finding
 from .weights import nodes_of
 
-TAKES_LOGITS = ("The model's output passes through %s, but its loss expects logits, so the predicted probabilities will be wrong. Remove "
-                "that activation.")
-TAKES_LOGARITHMS = ("The negative log-likelihood loss expects log-probabilities, but gets %s. End the model in LogSoftmax, or give logits "
-                    "to CrossEntropyLoss.")
-SCALED_OUTCOME = ("The loss gets a scaled outcome, which can be negative, and it changes if output and target are shifted together. If it "
-                  "needs the outcome in its own unit, use the general form of consilium.fit, with a Dataset of consilium.patients().")
+TAKES_LOGITS = findings.warning(
+    "The model's output passes through %s, but its loss expects logits, so the predicted probabilities will be wrong. Remove "
+    "that activation.")
+TAKES_LOGARITHMS = findings.warning(
+    "The negative log-likelihood loss expects log-probabilities, but gets %s. End the model in LogSoftmax, or give logits "
+    "to CrossEntropyLoss.")
+SCALED_OUTCOME = findings.warning(
+    "The loss gets a scaled outcome, which can be negative, and it changes if output and target are shifted together. If it "
+    "needs the outcome in its own unit, use the general form of consilium.fit, with a Dataset of consilium.patients().")
 
 # By the autograd node of a loss: the fault, and the preceding nodes that cause it.
 _ACTIVATIONS = {"Sigmoid": "a sigmoid", "Softmax": "a softmax"}
@@ -27,8 +32,8 @@ _MISMATCHES = {
 }
 
 
-def find_faults(learner: Learner, supervised: Optional[Supervised], table: Optional[Table], batch: Any, examples: int) -> list[str]:
-    """Sentences for the program's author. supervised is None unless the step is that of the short form."""
+def find_faults(learner: Learner, supervised: Optional[Supervised], table: Optional[Table], batch: Any, examples: int) -> list[Finding]:
+    """Findings for the program's author. supervised is None unless the step is that of the short form."""
     try:
         learner.train_mode()
         if mismatch := _find_mismatch(learner.loss(batch, examples).mean) or _find_hidden_mismatch(supervised):
@@ -41,7 +46,7 @@ def find_faults(learner: Learner, supervised: Optional[Supervised], table: Optio
     return []
 
 
-def _find_mismatch(loss: torch.Tensor) -> Optional[str]:
+def _find_mismatch(loss: torch.Tensor) -> Optional[Finding]:
     """Reads from autograd what each cross-entropy within a loss is applied to."""
     def name_of(node: Any) -> str:
         return type(node).__name__.partition("Backward")[0]
@@ -54,7 +59,7 @@ def _find_mismatch(loss: torch.Tensor) -> Optional[str]:
     return None
 
 
-def _find_hidden_mismatch(supervised: Optional[Supervised]) -> Optional[str]:
+def _find_hidden_mismatch(supervised: Optional[Supervised]) -> Optional[Finding]:
     """Where torch.compile or TorchScript hides the last layer from autograd, output.py has recognised its probabilities."""
     takes_logits = (torch.nn.BCEWithLogitsLoss, torch.nn.CrossEntropyLoss)
     if supervised and supervised.is_probability.get(True) and type(supervised.loss) in takes_logits:

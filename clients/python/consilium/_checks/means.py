@@ -9,6 +9,7 @@ from .._fit import devices
 from .._fit.learner import Learner, Mean, sample_readable
 from .._model import state
 from .._node import findings
+from .._node.findings import Finding
 from .pooling import MAX_EXAMPLES
 
 BATCHES = 4
@@ -22,8 +23,8 @@ NO_MEAN = findings.differs(
 UNVERIFIED = findings.unverified("the metrics are means over the examples", "measure raised %s on parts of a batch.")
 
 
-def find_faults(learner: Learner) -> list[str]:
-    """Sentences for the program's author."""
+def find_faults(learner: Learner) -> list[Finding]:
+    """Findings for the program's author."""
     examples = max(learner.learn, learner.test, key=len) if len(learner.test) < MAX_EXAMPLES else learner.test
     size = min(max(learner.micro_batch or MAX_EXAMPLES, 2), MAX_EXAMPLES)
     indices = sample_readable(examples, BATCHES * size)

@@ -17,6 +17,7 @@ from .._fit.learner import Learner
 from .._fit.loop import Loop
 from .._model import loss_modules, state
 from .._node import findings
+from .._node.findings import Finding
 from .pooling import DIFFERS, flat_gradient, tolerance_of
 
 COUNTS_CALLS = findings.differs(
@@ -90,8 +91,8 @@ class Memory:
     def _lengths(self) -> list[int]:
         return [len(value) for value in self._values().values() if type(value) in (list, dict, deque)]
 
-    def find_faults(self, indices: list[int], loop: Optional[Loop]) -> list[str]:
-        """Sentences for the program's author. The examples are one batch."""
+    def find_faults(self, indices: list[int], loop: Optional[Loop]) -> list[Finding]:
+        """Findings for the program's author. The examples are one batch."""
         try:
             batch = self._learner.learn.load(indices, 0)
             has_moved, is_average = self._try_step(batch, len(indices))
@@ -117,7 +118,7 @@ class Memory:
         is_average = any(_lies_between(old, new, weight) for shape, old, new in moved for other, weight in weights if other == shape)
         return bool(moved) or lengths != self._lengths(), is_average
 
-    def _try_values(self, batch: Any, examples: int, has_moved: bool, loop: Optional[Loop]) -> list[str]:
+    def _try_values(self, batch: Any, examples: int, has_moved: bool, loop: Optional[Loop]) -> list[Finding]:
         """Compares the gradient of a first call with that of a late one, and with that at another point of the schedule."""
         first = self._changed_numbers()
         late = {variable: not value if isinstance(value, bool) else value + LATE_CALL for variable, value in first.items()}
@@ -133,7 +134,7 @@ class Memory:
         if noise > tolerance_of(self._learner) * usual.norm():
             return [COUNTS_CALLS] * has_moved
 
-        faults: list[str] = []
+        faults: list[Finding] = []
         for fault, values in trials:
             with contextlib.suppress(Exception):  # a counter may be an index
                 if (self._gradient(batch, examples, values) - usual).norm() > 1e-4 * usual.norm() + 10 * noise:

@@ -12,14 +12,17 @@ import torch
 from .._fit.learner import Learner, last_operation, sample_readable
 from .._fit.short_form import Supervised, ends_in_probabilities
 from .._model import state
-from .._node import corrections, launch
+from .._node import corrections, findings, launch
+from .._node.findings import Finding
 
 WARM_UP = 3  # passes, after which TorchScript has replaced its operations by one node
 NOISE = (0.1, 1.0, 1.0, 10.0) * 4  # standard deviations, one for each random model
 ROUNDING = 1e-6
+BOUNDED = findings.warning("The model ends in %s, so it cannot predict a standardised outcome, which spreads far to both sides of 0. "
+                           "Remove that activation.")
 
 
-def find_bounded_regression(learner: Learner, supervised: Supervised) -> list[str]:
+def find_bounded_regression(learner: Learner, supervised: Supervised) -> list[Finding]:
     """Warns of a final activation that keeps a model from reaching a standardised outcome."""
     if not len(learner.learn):
         return []
@@ -27,8 +30,7 @@ def find_bounded_regression(learner: Learner, supervised: Supervised) -> list[st
     with torch.enable_grad(), learner.precision():
         last = type(last_operation(supervised.forward(learner.model.eval(), batch)[0])).__name__
 
-    return [f"The model ends in {name}, so it cannot predict a standardised outcome, which spreads far to both sides of 0. Remove that "
-            "activation." for name in ("Tanh", "Sigmoid", "ReLU", "Softplus") if last.startswith(name.capitalize())]
+    return [BOUNDED % name for name in ("Tanh", "Sigmoid", "ReLU", "Softplus") if last.startswith(name.capitalize())]
 
 
 def find_probabilities(learner: Learner, supervised: Supervised) -> None:

@@ -9,6 +9,7 @@ import torch
 from .._fit import loop_optimiser, loop_schedule
 from .._fit.loop import ONE_MODEL, Loop
 from .._node import findings
+from .._node.findings import Finding
 from .._node.refusal import CannotHonour
 
 _DEFINITIONS = (ast.FunctionDef, ast.AsyncFunctionDef, ast.ClassDef)
@@ -20,8 +21,8 @@ _SEVERAL_OPTIMISERS = findings.differs("optimiser", "The script has optimisers f
                                        f"at most one: {loop_optimiser.SEVERAL_OPTIMISERS}.")
 
 
-def find_faults(model: torch.nn.Module, loop: Optional[Loop]) -> list[str]:
-    """Sentences for the author. A script that would call fit again is refused now, and not only after the training."""
+def find_faults(model: torch.nn.Module, loop: Optional[Loop]) -> list[Finding]:
+    """Findings for the author. A script that would call fit again is refused now, and not only after the training."""
     faults = list(_describe_unused(model, loop))[:_MAX_UNUSED]
     if loop and loop.is_still_warming_up:
         faults.append(_ENDLESS_WARM_UP)
@@ -47,7 +48,7 @@ def _catches_exit(handler: ast.ExceptHandler) -> bool:
     return handler.type is None or any(name in ast.unparse(handler.type) for name in ("SystemExit", "BaseException"))
 
 
-def _describe_unused(model: torch.nn.Module, loop: Optional[Loop]) -> Iterator[str]:
+def _describe_unused(model: torch.nn.Module, loop: Optional[Loop]) -> Iterator[Finding]:
     def is_of_model(value: Any) -> bool:
         return issubclass(type(value), torch.optim.Optimizer) and bool(parameters & loop_optimiser.held_by(value))
 

@@ -5,7 +5,8 @@ from typing import Optional
 
 import torch
 
-from .._node import corrections
+from .._node import corrections, findings
+from .._node.findings import Finding
 from .._node.start import Start
 from .images import Reader
 from .pooled import pooled
@@ -59,12 +60,12 @@ class Table:
     def scales_outcome(self) -> bool:
         return self._outcome in self._ranges and not self.classes and not self.has_raw_outcome
 
-    def find_faults(self) -> list[str]:
-        """Sentences for the program's author."""
+    def find_faults(self) -> list[Finding]:
+        """Findings for the program's author."""
         if self._outcome not in self.inputs:
             return []
-        return [f"The outcome {self._outcome[:100]} is also among the inputs, so the model can simply copy it, and its metrics mean nothing. "
-                "Remove it from inputs."]
+        return [findings.warning(f"The outcome {self._outcome[:100]} is also among the inputs, so the model can simply copy it, and its "
+                                 "metrics mean nothing. Remove it from inputs.")]
 
     def has_inputs(self, row: int) -> bool:
         return all(self._cells[name][row] for name in (self._files if self._indicates_missing else self.inputs))

@@ -7,6 +7,7 @@ import torch
 
 from .._model.lightning_hooks import defines
 from .._node import findings
+from .._node.findings import Finding
 from .._node.refusal import CannotHonour
 from . import loop_optimiser, loop_schedule
 
@@ -49,9 +50,9 @@ class Progress:
         return model.training_step(*(batch, index)[:len(inspect.signature(model.training_step).parameters)])
 
 
-def describe_ignored(model: torch.nn.Module, has_measure: bool, has_optimiser: bool, has_loader: bool) -> list[str]:
+def describe_ignored(model: torch.nn.Module, has_measure: bool, has_optimiser: bool, has_loader: bool) -> list[Finding]:
     """Notes on the module's optimiser, loader and evaluation, with what takes their place."""
-    notes: list[str] = []
+    notes: list[Finding] = []
     if defines(model, "configure_optimizers") and not has_optimiser:
         notes.append(findings.note(
             "configure_optimizers is ignored, and the study's flags decide on the steps. To train with the module's "

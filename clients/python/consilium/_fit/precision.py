@@ -5,6 +5,7 @@ from typing import Any, Optional
 import torch
 
 from .._node import corrections, findings, launch
+from .._node.findings import Finding
 from .learner import Learner, sample_readable
 from .short_form import Supervised
 
@@ -24,8 +25,8 @@ def number_type(model: torch.nn.Module, correction: str) -> torch.dtype:
     return next((value.dtype for value in model.parameters() if value.is_floating_point()), torch.float32)
 
 
-def try_float32(learner: Learner, supervised: Optional[Supervised]) -> list[str]:
-    """Switches to float32 wherever a program that is being packed works with it, and returns sentences for its author."""
+def try_float32(learner: Learner, supervised: Optional[Supervised]) -> list[Finding]:
+    """Switches to float32 wherever a program that is being packed works with it, and returns findings for its author."""
     examples = learner.learn if len(learner.learn) else learner.test
     narrow, study = examples.dtype, launch.start()
     if narrow not in (torch.bfloat16, torch.float16):

@@ -13,6 +13,7 @@ from .._data.table import Rows, Table
 from .._model import groupnorm, loss_modules, state
 from .._model.lightning_hooks import BatchHooks, defines
 from .._node import corrections, findings, launch
+from .._node.findings import Finding
 from .._node.notes import noted
 from .._node.refusal import CannotHonour
 from .._node.start import Start
@@ -35,7 +36,7 @@ class Setup:
         self.study = study
         self.model = arguments.model
         self.dataset = arguments.data.dataset if isinstance(arguments.data, torch.utils.data.DataLoader) else arguments.data
-        self.faults: list[str] = []
+        self.faults: list[Finding] = []
         self.prepares_rows = noted.has_read_table or arguments.data is not None
         self._is_old_model = study.trained_by == "0.3.0"  # it predicts with the layers and inputs that it was trained with
 
@@ -118,8 +119,9 @@ class Setup:
         if self.study.validate:
             return self.examples([]), self.examples(data)
 
-        self.faults.append("The Dataset comes without test=, so a fifth of its items is held out regardless of patient, and a patient on "
-                           "both sides flatters the metrics. consilium.patients() divides the table by patient.")
+        self.faults.append(findings.warning(
+            "The Dataset comes without test=, so a fifth of its items is held out regardless of patient, and a patient on "
+            "both sides flatters the metrics. consilium.patients() divides the table by patient."))
         data, test = _split_dataset(data)
         return self.examples(data), self.examples(test)
 
@@ -199,10 +201,10 @@ class Setup:
         with state.unchanged(self.model):
             misfit = own_step.find_misfit(step, self.model, batch, self.arguments.micro_batch)
             is_poisson = not misfit and table.scales_outcome() and own_step.is_poisson(step, self.model, batch)
-        if misfit:  # the node knows this note by its first words, and tells the approvers of a private study
+        if misfit:  # the node knows this note by its name, and tells the approvers of a private study
             self.faults.append(findings.note(
                 f"training_step is not used, because it {misfit} on a batch of inputs and outcome. The default loss takes its place. "
-                "Let it accept (inputs, target), or pass loss=."))
+                "Let it accept (inputs, target), or pass loss=.", name="training_step"))
         self._takes_training_step = not misfit and corrections.request(self.study, corrections.TRAINING_STEP)
         return is_poisson
 
