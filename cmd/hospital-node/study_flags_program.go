@@ -96,7 +96,7 @@ func (d *design) packProgram(ctx context.Context, a *cli.App, f *draft.Folder, s
 	if err != nil {
 		return nil, fmt.Errorf("%w\nThe %w", d.adviseOnPlainScript(err), errOnlyPackedFiles)
 	}
-	for _, warning := range r.Warnings {
+	for _, warning := range slices.Concat(r.Warnings, r.Notes) {
 		a.Warnf("%s", warning)
 	}
 	return r, programcmd.SavePack(f.Program.Bundle, check.Out)

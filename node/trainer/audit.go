@@ -6,17 +6,16 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 )
 
-// Audit runs a program on altered copies of the hospitals' tables, and adds what it finds to the bundle's Faults. A check that gives
+// Audit runs a program on altered copies of the hospitals' tables, and adds what it finds to the bundle's Findings. A check that gives
 // no answer adds a fault that says so. s is as it was for Inspect, which ran at the first of the hospitals.
 //
 // Each run has its own working folder, TMPDIR and names of study and hospital. A program may still write to a fixed path, so Audit
 // must not run during a training with the same program.
 //
-// A bundle that was read from a file is inspected first, and its Faults are replaced. Only that inspection can return an error.
+// A bundle that was read from a file is inspected first, and its Findings are replaced. Only that inspection can return an error.
 func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	if !b.isInspected {
 		if err := reinspect(ctx, hospitals[0], b, s); err != nil {
@@ -25,26 +24,26 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 	}
 
 	if b.triesMetrics {
-		b.addFaults(auditMetrics(ctx, hospitals[0], b, s))
+		b.addFindings(auditMetrics(ctx, hospitals[0], b, s))
 	}
 
-	var faults []string
+	var faults []Finding
 	if b.isCustom { // otherwise the library prepares the rows, and knows that its loss is a mean
 		faults = auditHospitals(ctx, b, s, hospitals)
 	}
 
 	// If consilium.fit is known to take its examples from the table, they can be the same only if the tables are.
-	followsTable := b.Fit() && !slices.ContainsFunc(faults, IsInconclusive)
+	followsTable := b.Fit() && !slices.ContainsFunc(faults, Finding.IsInconclusive)
 	if len(hospitals) > 1 && (!followsTable || bytes.Equal(hospitals[0].Rows, hospitals[1].Rows)) && trainAlike(ctx, b, s, hospitals) {
-		faults = slices.DeleteFunc(faults, isUnchecked)
-		faults = slices.Insert(faults, 0, SameExamples+codeRows)
+		faults = slices.DeleteFunc(faults, Finding.isUnchecked)
+		faults = slices.Insert(faults, 0, difference("rows", SameExamples))
 	}
 
 	// The values alone are weaker evidence than the trials, and refuse nothing, since a table may have come standardised.
-	if b.looksScaled && (!b.Fit() || slices.ContainsFunc(faults, isUnchecked)) {
+	if b.looksScaled && (!b.Fit() || slices.ContainsFunc(faults, Finding.isUnchecked)) {
 		faults = append(faults, faultOfOwnScale)
 	}
-	b.addFaults(faults)
+	b.addFindings(faults)
 	return nil
 }
 
@@ -54,11 +53,9 @@ func RepeatsExamples(ctx context.Context, cfg Config, b *Bundle, s Start) bool {
 	return err == nil && cfg.splitOf(model, s.Seed, nil) == b.inspectedSplit
 }
 
-func isUnchecked(fault string) bool { return strings.HasPrefix(fault, uncheckedPrefix) }
-
 // auditHospitals returns the faults that show at any of the hospitals.
-func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config) []string {
-	found := make([][]string, len(hospitals))
+func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config) []Finding {
+	found := make([][]Finding, len(hospitals))
 	scalers := make([]scalerInputs, len(hospitals))
 	objects := make([][]fitted, len(hospitals))
 	var group sync.WaitGroup
@@ -75,32 +72,32 @@ func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config)
 	// The trials on a table have said more about a loss's weights, if they have noticed them.
 	faults := slices.Concat(found...)
 	unlike := findUnlikeFitted(objects, b.preparesRows && len(faults) == 0)
-	if slices.ContainsFunc(faults, MixesPatients) {
-		unlike = slices.DeleteFunc(unlike, MixesPatients)
+	if slices.ContainsFunc(faults, Finding.mixesPatients) {
+		unlike = slices.DeleteFunc(unlike, Finding.mixesPatients)
 	}
 	faults = append(faults, unlike...)
 
 	// A fault that is certain makes it pointless to say that another hospital's rows were not checked.
-	if slices.ContainsFunc(faults, MixesPatients) {
-		faults = slices.DeleteFunc(faults, isUnchecked)
+	if slices.ContainsFunc(faults, Finding.mixesPatients) {
+		faults = slices.DeleteFunc(faults, Finding.isUnchecked)
 	}
 
-	if fault := findUnlikeColumns(scalers); fault != "" {
+	if fault := findUnlikeColumns(scalers); fault != noFinding {
 		faults = slices.Insert(faults, 0, fault)
 	}
 	return faults
 }
 
-func (b *Bundle) addFaults(faults []string) {
+func (b *Bundle) addFindings(faults []Finding) {
 	for _, fault := range faults {
-		if !slices.Contains(b.Faults, fault) && len(b.Faults) < maxFaults {
-			b.Faults = append(b.Faults, fault)
+		if !slices.Contains(b.Findings, fault) && len(b.Findings) < maxFindings {
+			b.Findings = append(b.Findings, fault)
 		}
 	}
 }
 
 // auditMetrics lets the adapter for Flower or NVFlare play some rounds with its client, as _checks/client_metrics.py describes.
-func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []string {
+func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []Finding {
 	const played = 8 // a client may end after the rounds that it is told of
 	s.Rounds = max(s.Rounds, played)
 	trial := cfg.renamedForTrial(1)
@@ -108,9 +105,9 @@ func auditMetrics(ctx context.Context, cfg Config, b *Bundle, s Start) []string 
 
 	model, err := describe(ctx, trial, b, s)
 	if err != nil {
-		return []string{Unchecked + "the metrics describe the joint model, because the client failed or took too long in a trial."}
+		return []Finding{{Kind: Unchecked, Claim: "the metrics describe the joint model", Text: "the client failed or took too long in a trial."}}
 	}
-	return model.printableFaults()
+	return model.findings()
 }
 
 // reinspect starts a packed program at a hospital, refuses one that could not train there, and learns what the file does not record.
@@ -150,13 +147,13 @@ func (b *Bundle) compareShapes(model *initialModel) error {
 
 // auditHospital returns the faults that show at one hospital, beyond those that Inspect has found at the first. It also returns that
 // hospital's own inspection, with what its program has fitted if there are others to compare it with.
-func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst, hasOthers bool) (faults []string, again Bundle) {
+func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst, hasOthers bool) (faults []Finding, again Bundle) {
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
 	again = *b
 	trial := cfg.renamedForTrial(0)
 	trial.trialEnv = CompareFitted
 	if hasOthers && Inspect(ctx, trial, &again, s) == nil && !isFirst {
-		faults = slices.DeleteFunc(again.Faults, func(fault string) bool { return !isDifference(fault) })
+		faults = slices.DeleteFunc(again.Findings, func(f Finding) bool { return !f.isDifference() })
 	}
 	if !b.preparesRows {
 		return faults, again
@@ -167,7 +164,7 @@ func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst,
 		return faults, again
 	}
 	// Among several hospitals, one with hardly any patients stays out of the training anyway.
-	if fault := auditRows(ctx, plan, cfg); fault != "" && (isFirst || fault != uncheckedFewPatients) {
+	if fault := auditRows(ctx, plan, cfg); fault != noFinding && (isFirst || fault != uncheckedFewPatients) {
 		faults = append(faults, fault)
 	}
 	return faults, again

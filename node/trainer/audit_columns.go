@@ -19,8 +19,8 @@ const (
 	fewestValues = 10 // for a standard deviation to count
 )
 
-// findUnlikeColumns returns a fault if the hospitals seem to pass a scaler different columns, or else "".
-func findUnlikeColumns(hospitals []scalerInputs) string {
+// findUnlikeColumns returns a fault if the hospitals seem to pass a scaler different columns, or else noFinding.
+func findUnlikeColumns(hospitals []scalerInputs) Finding {
 	for fit, scaler := range hospitals[0] {
 		columns := len(scaler.Columns)
 		gap, needed := farGap, max(manyColumns, columns/5)
@@ -35,12 +35,12 @@ func findUnlikeColumns(hospitals []scalerInputs) string {
 			}
 		}
 		if far >= needed {
-			return fmt.Sprintf("The columns of consilium.StandardScaler seem to differ between the hospitals: in %d of %d, their means lie "+
+			return warning(fmt.Sprintf("The columns of consilium.StandardScaler seem to differ between the hospitals: in %d of %d, their means lie "+
 				"over %d standard deviations apart. If the script selects or orders columns by its own data, as by their variance, "+
-				"name them in a fixed list instead. Otherwise compare the units.", far, columns, gap)
+				"name them in a fixed list instead. Otherwise compare the units.", far, columns, gap))
 		}
 	}
-	return ""
+	return noFinding
 }
 
 // widestGap returns the largest distance between two hospitals' means of one column of a scaler.

@@ -28,7 +28,7 @@ func TestOnlyManyDistantMeansSuggestOtherColumns(t *testing.T) {
 		"another scanner":       {"", 80, []float64{2, 2, 2, 2, 2, 2, 2, 2}, false},
 	} {
 		first := hospital(c.name, 80, make([]float64, len(c.means)))
-		if fault := findUnlikeColumns([]scalerInputs{first, nil, hospital(c.name, c.count, c.means)}); (fault != "") != c.warns {
+		if fault := findUnlikeColumns([]scalerInputs{first, nil, hospital(c.name, c.count, c.means)}); (fault != noFinding) != c.warns {
 			t.Errorf("%s: the fault is %q, want one: %v", what, fault, c.warns)
 		}
 	}

@@ -24,14 +24,14 @@ type fitted struct {
 
 // findUnlikeFitted returns a fault for each object that differs between two hospitals which both have it. hasPassedTrials says
 // that the examples are known not to depend on other rows, so that a transformer can only serve something else, such as a plot.
-func findUnlikeFitted(hospitals [][]fitted, hasPassedTrials bool) (faults []string) {
+func findUnlikeFitted(hospitals [][]fitted, hasPassedTrials bool) (faults []Finding) {
 	all := slices.Concat(hospitals...)
 	for _, one := range all {
 		differs := func(other fitted) bool {
 			return other.Kind == one.Kind && other.Class == one.Class && other.Place == one.Place && other.Digest != one.Digest
 		}
-		if slices.ContainsFunc(all, differs) && !(hasPassedTrials && one.Kind == "transformer") {
-			faults = words.Add(faults, one.fault())
+		if slices.ContainsFunc(all, differs) && !(hasPassedTrials && one.Kind == "transformer") && !slices.Contains(faults, one.fault()) {
+			faults = append(faults, one.fault())
 		}
 	}
 	return faults
@@ -45,21 +45,21 @@ func (b *Bundle) CompareHalves(trials []*Bundle) {
 		isOther := func(f fitted) bool { return f.Kind != "transformer" && f.Kind != "loss" }
 		halves = append(halves, slices.DeleteFunc(slices.Clone(trial.fitted), isOther))
 	}
-	b.addFaults(findUnlikeFitted(halves, false))
+	b.addFindings(findUnlikeFitted(halves, false))
 }
 
-func (f fitted) fault() string {
+func (f fitted) fault() Finding {
 	class := fmt.Sprintf("%.80s", words.Printable(f.Class))
 	switch f.Kind {
 	case "loss":
-		return fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, %s. Write them "+
-			"as fixed numbers, in place of counting each hospital's own examples.%s", class, differsFromPooled, codeRows+CodeMixesPatients)
+		return difference("rows", fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, %s. Write them "+
+			"as fixed numbers, in place of counting each hospital's own examples.", class, differsFromPooled)).mixing()
 	case "classes":
-		return fmt.Sprintf("The classes of the %s have other numbers at some hospitals (class_to_idx), %s. Number them from a fixed "+
-			"list, also where a hospital lacks one.", class, differsFromPooled) + codeRows
+		return difference("rows", fmt.Sprintf("The classes of the %s have other numbers at some hospitals (class_to_idx), %s. Number them from a fixed "+
+			"list, also where a hospital lacks one.", class, differsFromPooled))
 	case "length":
-		return fmt.Sprintf("The Dataset %s has one length at hospitals with unequal numbers of examples. Hospitals count by that length, "+
-			"%s. Let __len__ return a multiple of len(patients).", class, differsFromPooled) + codeRows
+		return difference("rows", fmt.Sprintf("The Dataset %s has one length at hospitals with unequal numbers of examples. Hospitals count by that length, "+
+			"%s. Let __len__ return a multiple of len(patients).", class, differsFromPooled))
 	}
 
 	remedy := "Write its figures into the script, or fit it to public data and pack it with --file"
@@ -71,6 +71,6 @@ func (f fitted) fault() string {
 	case "SimpleImputer", "KNNImputer", "IterativeImputer":
 		remedy = "Fill missing values with a fixed number, or with 0 after consilium.StandardScaler"
 	}
-	return fmt.Sprintf("The script fits scikit-learn's %s to each hospital's own data, so it differs between the hospitals. If the "+
-		"examples pass through it, the training will differ from the pooled one. %s.", class, remedy) + codeRows
+	return difference("rows", fmt.Sprintf("The script fits scikit-learn's %s to each hospital's own data, so it differs between the hospitals. If the "+
+		"examples pass through it, the training will differ from the pooled one. %s.", class, remedy))
 }

@@ -55,7 +55,7 @@ func TestAnOwnSplitIsToldFromAnOwnScaler(t *testing.T) {
 					}
 					return examples{len(learn), learn, test}, err
 				})
-				if MixesPatients(fault) != centres {
+				if fault.MixesPatients != centres {
 					t.Errorf("%s, %d test patients, centred %v: got %q", name, tested, centres, fault)
 				}
 			}

@@ -96,18 +96,18 @@ func TestJudgeRows(t *testing.T) {
 	for name, c := range map[string]struct {
 		table trialTable
 		run   trial
-		want  string
+		want  Finding
 	}{
-		"the dictionary's labels":          {withoutAsthma, dictionary, ""},
+		"the dictionary's labels":          {withoutAsthma, dictionary, noFinding},
 		"own labels, of which one lacks":   {withoutAsthma, labelledBy(ownLabels, 1, most), faultOfOwnStatistics},
 		"own labels that are complete":     {all, labelledBy(ownLabels, 1, most), faultOfOwnLevels},
 		"own labels of a text":             {asText, labelledBy(ownLabels, 1, most), faultOfOwnLevels},
 		"undersampling to a ratio not met": {all, undersampled(dictionary), faultOfOwnLevels},
-		"test rows by a constant":          {tested, centringTests(dictionary, false), ""},
+		"test rows by a constant":          {tested, centringTests(dictionary, false), noFinding},
 		"test rows by their own mean":      {tested, centringTests(dictionary, true), faultOfOwnTestRows},
 		"own labels in a large table":      {diagnosisTable(5000, "asthma", "fibrosis"), labelledBy(ownLabels, 1, most), faultOfOwnStatistics},
 		"own labels of many windows":       {withoutAsthma, labelledBy(ownLabels, 10, most), faultOfOwnStatistics},
-		"a level outside the population":   {withoutAsthma, labelledBy(fixed("copd", "fibrosis"), 1, most), ""},
+		"a level outside the population":   {withoutAsthma, labelledBy(fixed("copd", "fibrosis"), 1, most), noFinding},
 		"too many windows":                 {all, labelledBy(fixed(diagnoses...), 100, most), uncheckedTooMany},
 		"too few patients":                 {diagnosisTable(5, "copd"), dictionary, uncheckedFewPatients},
 		"a program that fails":             {all, labelledBy(fixed(), 1, most), uncheckedFails},
@@ -117,7 +117,7 @@ func TestJudgeRows(t *testing.T) {
 		if got := judgeRows(c.table, most, c.run); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
-		if err := (&Bundle{Faults: []string{c.want}}).checkFaults(); err != nil {
+		if err := (&Bundle{Findings: []Finding{c.want}}).checkFindings(); err != nil && c.want != noFinding {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -164,8 +164,8 @@ func TestOnlyAnAuditRunsTrialsAndEachIsApart(t *testing.T) {
 	}
 
 	require.NoError(t, Audit(t.Context(), s.plan.Bundle, Start{Parties: 1}, cfg))
-	if !slices.Equal(s.plan.Faults, []string{faultOfOwnStatistics}) {
-		t.Errorf("the audit finds %q", s.plan.Faults)
+	if !slices.Equal(s.plan.Findings, []Finding{faultOfOwnStatistics}) {
+		t.Errorf("the audit finds %q", s.plan.Findings)
 	}
 	all := starts()
 	for i := 4; i < len(all); i++ {

@@ -50,7 +50,7 @@ func TestAuditFindsStatisticsOfOwnRows(t *testing.T) {
 			if err == nil {
 				require.NoError(t, Audit(t.Context(), b, s, hospitals...))
 			}
-			got := strings.Join(b.Faults, "|")
+			got := strings.Join(findingsToShow(b.Findings, true), "|")
 			if err != nil {
 				got = err.Error()
 			}

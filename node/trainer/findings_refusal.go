@@ -13,13 +13,8 @@ import (
 // A script that is known to train differently from its own loop on the pooled data is refused when it is packed, unless its author
 // names each difference in the argument accept of consilium.fit. A stored pack is never judged again.
 
-// differenceNames lists what accept may name. A finding that is such a difference has its name in brackets after its sentence.
+// differenceNames lists what accept may name.
 var differenceNames = []string{"batch", "buffers", "loss", "metric", "module", "norm", "optimiser", "precision", "rows", "state", "weights"}
-
-const (
-	codeRows   = " [rows]"
-	codeMetric = " [metric]"
-)
 
 // ErrDiffers begins the refusal of such a script.
 var ErrDiffers = errors.New("the script would not train as its own loop does on the pooled data")
@@ -29,20 +24,8 @@ const chooseNorm = `The model has BatchNorm in training mode, which would see on
     norm="group"  replaces them by GroupNorm; exact for that network, and allows privacy
     norm="joint"  shares moving averages, and so reveals their moments; approximate, and for Adam`
 
-// splitFinding returns a finding's sentence, and its name if it is a known difference.
-func splitFinding(text string) (sentence, name string) {
-	text = strings.TrimSuffix(text, CodeMixesPatients)
-	for _, name := range differenceNames {
-		if sentence, found := strings.CutSuffix(text, " ["+name+"]"); found {
-			return sentence, name
-		}
-	}
-	return text, ""
-}
-
-func isDifference(text string) bool {
-	_, name := splitFinding(text)
-	return name != ""
+func (f Finding) isDifference() bool {
+	return f.Kind == Differs && slices.Contains(differenceNames, f.Name)
 }
 
 // Accepted returns the names of the differences that the script's author has accepted.
@@ -55,10 +38,10 @@ func (b *Bundle) Refusal() error {
 	if b.needsNorm {
 		reasons = append(reasons, chooseNorm)
 	}
-	for _, fault := range b.Faults {
-		if sentence, name := splitFinding(fault); name != "" && !slices.Contains(b.options.Accept, name) {
-			reasons = append(reasons, name+": "+sentence)
-			names = words.Add(names, name)
+	for _, f := range b.Findings {
+		if f.isDifference() && !slices.Contains(b.options.Accept, f.Name) {
+			reasons = append(reasons, f.Name+": "+f.Text)
+			names = words.Add(names, f.Name)
 		}
 	}
 	if reasons == nil || !b.Fit() {
@@ -82,8 +65,8 @@ func (b *Bundle) refuse(reasons []string, names ...string) error {
 
 // CheckDifferences refuses the differences that depend on the study's settings.
 func (p *Plan) CheckDifferences() error {
-	mixes := func(fault string) bool { return isDifference(fault) && MixesPatients(fault) }
-	if p.Privacy != nil && len(p.options.Accept) > 0 && (slices.Contains(p.options.Accept, "rows") || slices.ContainsFunc(p.Faults, mixes)) {
+	mixes := func(f Finding) bool { return f.isDifference() && f.MixesPatients }
+	if p.Privacy != nil && len(p.options.Accept) > 0 && (slices.Contains(p.options.Accept, "rows") || slices.ContainsFunc(p.Findings, mixes)) {
 		return errors.New(`a private study cannot accept "rows", or test rows that are prepared together, because epsilon would not ` +
 			"hold: take that out of accept, and mend what the refusal then names")
 	}

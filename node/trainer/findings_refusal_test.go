@@ -11,22 +11,23 @@ import (
 	"consilium/internal/test/require"
 )
 
-const noMean = "The loss is no mean. [loss]"
+var noMean = difference("loss", "The loss is no mean.")
 
 func TestAKnownDifferenceIsRefusedUnlessItIsAccepted(t *testing.T) {
 	for _, c := range []struct {
-		faults, accept []string
-		want           string
+		faults []Finding
+		accept []string
+		want   string
 	}{
-		{[]string{"The gradient is zero.", uncheckedNoTable, faultOfOwnScale}, nil, ""},
-		{[]string{noMean}, nil, "loss: The loss is no mean.\n" + `To train in spite of that, give consilium.fit accept=["loss"]`},
-		{[]string{noMean}, []string{"loss"}, ""},
-		{[]string{noMean, faultOfOwnStatistics}, []string{"loss"}, `accept=["loss", "rows"]`},
-		{[]string{faultOfOwnTestRows}, []string{"rows"}, "metric: One test patient"},
-		{[]string{fitted{Kind: "classes"}.fault()}, nil, "rows: The classes"},
+		{[]Finding{warning("The gradient is zero. [loss]"), uncheckedNoTable, faultOfOwnScale}, nil, ""},
+		{[]Finding{noMean}, nil, "loss: The loss is no mean.\n" + `To train in spite of that, give consilium.fit accept=["loss"]`},
+		{[]Finding{noMean}, []string{"loss"}, ""},
+		{[]Finding{noMean, faultOfOwnStatistics}, []string{"loss"}, `accept=["loss", "rows"]`},
+		{[]Finding{faultOfOwnTestRows}, []string{"rows"}, "metric: One test patient"},
+		{[]Finding{fitted{Kind: "classes"}.fault()}, nil, "rows: The classes"},
 	} {
 		b := fitBundle(1)
-		b.Faults, b.options.Accept = c.faults, c.accept
+		b.Findings, b.options.Accept = c.faults, c.accept
 		if err := b.Refusal(); c.want == "" && err != nil || c.want != "" && !(errors.Is(err, ErrDiffers) && strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%q, accepting %q: %v, want %q", c.faults, c.accept, err, c.want)
 		}
@@ -81,7 +82,7 @@ func TestJointNormsUnderSGDHaveToBeAccepted(t *testing.T) {
 func TestATransformerThatTheTrialsHaveClearedIsNoDifference(t *testing.T) {
 	hospitals := [][]fitted{{{Kind: "transformer", Class: "PCA", Digest: "a"}}, {{Kind: "transformer", Class: "PCA", Digest: "b"}}}
 	for _, hasPassed := range []bool{false, true} {
-		if got := findUnlikeFitted(hospitals, hasPassed); slices.ContainsFunc(got, isDifference) == hasPassed {
+		if got := findUnlikeFitted(hospitals, hasPassed); slices.ContainsFunc(got, Finding.isDifference) == hasPassed {
 			t.Errorf("the trials have passed: %v, and the findings are %q", hasPassed, got)
 		}
 	}

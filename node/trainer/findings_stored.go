@@ -1,22 +1,28 @@
 package trainer
 
-// Finding is a result of the Python library's checks. Its kind decides how it is treated, whatever its words are.
-type Finding struct {
-	Kind  string `json:"kind"`  // differs, unverified, note or warning
-	Text  string `json:"text"`  // if it is unverified, the reason
-	Claim string `json:"claim"` // that was not verified
-	Name  string `json:"name"`  // of a difference, by which a script can accept it
-}
+import "strings"
 
-// Sentence returns the finding as it is stored, which is with the beginning or the code that marks its kind.
-func (f Finding) Sentence() string {
-	switch {
-	case f.Kind == "differs" && f.Name != "":
-		return f.Text + " [" + f.Name + "]"
-	case f.Kind == "note":
-		return NoteFinding + f.Text
-	case f.Kind == "unverified":
-		return Unverified + f.Claim + ", because " + f.Text
+// The packs of releases up to 0.18.0 list their findings as sentences, in the key faults. The words below are theirs, and must not
+// follow a rewording of today's findings.
+
+// readStoredFinding returns the finding that such a sentence stands for. It shows the same words to the same readers as those releases.
+func readStoredFinding(sentence string) Finding {
+	text, hasCode := strings.CutSuffix(sentence, " [mixes-patients]")
+	f := warning(text)
+	for _, name := range differenceNames {
+		if text, found := strings.CutSuffix(text, " ["+name+"]"); found {
+			f = difference(name, text)
+		}
 	}
-	return f.Text
+
+	// Releases up to 0.9.0 wrote no code.
+	f.MixesPatients = hasCode ||
+		strings.HasPrefix(text, "One patient's gradient depends on the other rows of the hospital's table, ") ||
+		strings.HasPrefix(text, "One test patient's example depends on the other rows of the hospital's table, ")
+
+	if f.Kind == Warning && (strings.HasPrefix(text, "The author's trials left open whether ") ||
+		text == "The program's training_step does not fit its batches, so a default loss trains the model in its place.") {
+		f.Kind = Caveat
+	}
+	return f
 }

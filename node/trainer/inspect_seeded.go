@@ -50,9 +50,9 @@ func sendSeeded(ctx context.Context, cfg Config, b *Bundle, s Start, model *init
 		return model, nil
 	}
 	if values > maxSentFrozen {
-		model.addWarning(fmt.Sprintf("Frozen tensors such as %.100q are drawn at random from the seed, and are too "+
+		model.Findings = append(model.findings(), warning(fmt.Sprintf("Frozen tensors such as %.100q are drawn at random from the seed, and are too "+
 			"large to travel with the study. consilium.load, and hospitals with another processor, may not reproduce them. Save them "+
-			"with the pretrained weights, or leave out --frozen local.", names[0]))
+			"with the pretrained weights, or leave out --frozen local.", names[0])))
 		return model, nil
 	}
 

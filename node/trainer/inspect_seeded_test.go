@@ -55,7 +55,7 @@ func TestSeededFrozenTensorsTravelBesideALocalBody(t *testing.T) {
 
 	s.plan.Files[0].Text = fmt.Sprintf(seededPooler, maxSentFrozen+1)
 	s.repack(Start{HashFixed: true})
-	if len(s.plan.Local) != 0 || len(s.plan.Faults) != 1 {
-		t.Errorf("with a large pooler, %v are sent with the warnings %q, want none and one warning", s.plan.Local, s.plan.Faults)
+	if len(s.plan.Local) != 0 || len(s.plan.Findings) != 1 {
+		t.Errorf("with a large pooler, %v are sent with the warnings %q, want none and one warning", s.plan.Local, s.plan.Findings)
 	}
 }

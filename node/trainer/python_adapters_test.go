@@ -97,7 +97,7 @@ func TestAClientHasWorkersAndItsMetricsAreTried(t *testing.T) {
 	b := s.plan.Bundle
 	b.Run[len(b.Run)-1] = "spawn"
 	require.NoError(t, Audit(t.Context(), b, Start{}, s.config(1, "")))
-	if len(b.Faults) != 1 || !strings.HasPrefix(b.Faults[0], "The metric local_loss ignores the model") {
-		t.Errorf("the audit finds %q, want a warning of local_loss alone", b.Faults)
+	if len(b.Findings) != 1 || !strings.HasPrefix(b.Findings[0].Text, "The metric local_loss ignores the model") {
+		t.Errorf("the audit finds %q, want a warning of local_loss alone", b.Findings)
 	}
 }

@@ -258,7 +258,9 @@ func (r *rehearsal) run(b *trainer.Bundle, wards []string) error {
 
 	audited := *b
 	require.NoError(r, trainer.Audit(r.Context(), &audited, start, trials...))
-	fmt.Fprintln(r.log, strings.Join(audited.Faults[len(b.Faults):], "\n"))
+	for _, found := range audited.Findings[len(b.Findings):] {
+		fmt.Fprintln(r.log, found)
+	}
 	if err := audited.Refusal(); err != nil {
 		r.refusal = err.Error()
 		fmt.Fprintln(r.log, err)

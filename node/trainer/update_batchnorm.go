@@ -35,7 +35,7 @@ func (b *Bundle) takeJointNorms(offered *jointNorms) {
 		offered.Control = normControl
 	}
 	b.JointNorms = offered
-	b.Faults = slices.DeleteFunc(b.Faults, func(fault string) bool { return FindingSentence(fault) == offered.Otherwise })
+	b.Findings = slices.DeleteFunc(b.Findings, func(f Finding) bool { return f.Text == offered.Otherwise })
 }
 
 // normControl returns the control that the pack records, or 0.
@@ -57,7 +57,7 @@ func (t *Trainer) warnOfOldControl(r logFields) {
 
 func (b *Bundle) checkJointNorms() error {
 	l := b.JointNorms
-	if l != nil && (!b.Fit() || len(l.Otherwise) > maxFaultLength || words.Printable(l.Otherwise) != l.Otherwise) {
+	if l != nil && (!b.Fit() || len(l.Otherwise) > maxFindingLength || words.Printable(l.Otherwise) != l.Otherwise) {
 		return errors.New("[joint_norms] is only for consilium.fit, and needs a short, printable warning: run `hospital-node program check` again")
 	}
 	return l.Check()

@@ -96,10 +96,10 @@ func TestOnlyANewPackGetsJointNorms(t *testing.T) {
 		"a pack of 0.15.0":   {bundle: Bundle{Untrained: "00"}},
 		"a pack that has it": {bundle: Bundle{Untrained: "00", JointNorms: &jointNorms{}}, isJoint: true},
 	} {
-		c.bundle.Faults = []string{localWarning}
+		c.bundle.Findings = []Finding{warning(localWarning)}
 		c.bundle.takeJointNorms(withNorms().JointNorms)
-		if isJoint := c.bundle.JointNorms != nil; isJoint != c.isJoint || isJoint == slices.Contains(c.bundle.Faults, localWarning) {
-			t.Errorf("%s: joint is %v with the findings %q, want %v", name, isJoint, c.bundle.Faults, c.isJoint)
+		if isJoint := c.bundle.JointNorms != nil; isJoint != c.isJoint || isJoint == (len(c.bundle.Findings) > 0) {
+			t.Errorf("%s: joint is %v with the findings %q, want %v", name, isJoint, c.bundle.Findings, c.isJoint)
 		}
 	}
 }

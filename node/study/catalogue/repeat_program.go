@@ -40,7 +40,7 @@ func withoutFindings(pack []byte) []byte {
 	if err != nil {
 		return nil
 	}
-	b.Faults = nil
+	b.Findings = nil
 	return b.Encode()
 }
 

@@ -13,7 +13,7 @@ func TestALineWithOtherWeightsOrEpochsIsAnotherStudy(t *testing.T) {
 		change  func(*trainer.Bundle)
 		isAlike bool
 	}{
-		"a new finding":        {func(b *trainer.Bundle) { b.Faults = []string{"New."} }, true},
+		"a new finding":        {func(b *trainer.Bundle) { b.Findings = []trainer.Finding{{Kind: trainer.Warning}} }, true},
 		"other first weights":  {func(b *trainer.Bundle) { b.Untrained = "c" }, false},
 		"other frozen weights": {func(b *trainer.Bundle) { b.Fixed = "c" }, false},
 		"more epochs":          {func(b *trainer.Bundle) { b.Loop = &loop.Loop{Epochs: 4} }, false},

@@ -66,6 +66,7 @@ type CheckReport struct {
 	Examples int `json:"examples"`     // that the program learnt from
 
 	Warnings []string       `json:"warnings,omitempty"` // why the training will differ from the pooled one, or mislead
+	Notes    []string       `json:"notes,omitempty"`    // advice that concerns only the author
 	Costs    []trainingCost `json:"estimates"`          // of a whole training: with the stated settings, and with cheaper ones
 
 	Memory          int64   `json:"node_memory_bytes"` // an estimate, without the program's own
@@ -225,10 +226,10 @@ func checkProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*CheckReport,
 	a.Printf("%s has the program and its model. To use it, add this to a study in the same folder:\n\n  [program]\n  file = %q\n",
 		f.Out, filepath.Base(f.Out))
 	for _, warning := range r.Warnings {
-		if !strings.HasPrefix(warning, trainer.NoteFinding) {
-			warning = "Warning: " + warning
-		}
-		a.Printf("\n%s\n", warning)
+		a.Printf("\nWarning: %s\n", warning)
+	}
+	for _, note := range r.Notes {
+		a.Printf("\n%s\n", note)
 	}
 	return r, nil
 }
@@ -293,8 +294,15 @@ func (r *CheckReport) advise(a *cli.App, b *trainer.Bundle) {
 }
 
 // programWarnings returns what consilium.fit has found in its own checks, and what the packed program shows.
-func programWarnings(b *trainer.Bundle) []string {
-	warnings := trainer.FindingSentences(b.Faults)
+func programWarnings(b *trainer.Bundle) (warnings, notes []string) {
+	for _, found := range b.Findings {
+		if found.Kind == trainer.Note {
+			notes = append(notes, found.String())
+		} else {
+			warnings = append(warnings, found.String())
+		}
+	}
+
 	if !b.Fit() && slices.ContainsFunc(b.Tensors, func(t trainer.Tensor) bool { return strings.HasSuffix(t.Name, "running_var") }) {
 		warnings = append(warnings, "The model has BatchNorm, which learns worse than GroupNorm where the hospitals' patients differ.")
 	}
@@ -302,7 +310,7 @@ func programWarnings(b *trainer.Bundle) []string {
 		warnings = append(warnings, "The options of torchrun are packed with the program, so a hospital that runs python3 cannot start it. "+
 			"Check it with python3: each hospital decides how many processes it starts.")
 	}
-	return warnings
+	return warnings, notes
 }
 
 // tableWarnings returns what a hospital's own results would say about this table, such as the examples that were not used.

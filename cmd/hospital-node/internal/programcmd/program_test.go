@@ -27,13 +27,14 @@ func TestProgramSettings(t *testing.T) {
 }
 
 func TestProgramWarnings(t *testing.T) {
+	findings := []trainer.Finding{{Kind: trainer.Note, Text: "a hint."}, {Kind: trainer.Warning, Text: "The gradient is zero."}}
 	batchNorm := []trainer.Tensor{{Name: "0.running_var"}}
 	for want, b := range map[string]*trainer.Bundle{
-		"The gradient is zero":    {Method: "fit", Faults: []string{"The gradient is zero."}, Tensors: batchNorm},
+		"The gradient is zero":    {Method: "fit", Findings: findings, Tensors: batchNorm},
 		"The model has BatchNorm": {Tensors: batchNorm},
 		"The options of torchrun": {CheckedWith: "/opt/bin/torchrun", Run: []string{"--standalone", "train.py"}},
 	} {
-		if got := programWarnings(b); len(got) != 1 || !strings.HasPrefix(got[0], want) {
+		if got, _ := programWarnings(b); len(got) != 1 || !strings.HasPrefix(got[0], want) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

@@ -64,13 +64,14 @@ func checkStudyProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*studyCh
 
 	r := &studyCheckReport{Study: j.Study.Name, Warnings: []string{}}
 	var remarks []string
-	for _, fault := range b.Faults {
-		text := trainer.FindingSentence(fault)
-		if strings.HasPrefix(text, trainer.NoteFinding) {
+	for _, found := range b.Findings {
+		if found.Kind == trainer.Note {
 			continue
 		}
-		isKnown := slices.Contains(trainer.FindingSentences(plan.Faults), text) || trainer.IsInconclusive(text) && plan.Privacy == nil
-		if plan.Privacy != nil && trainer.MixesPatients(fault) {
+		text := found.String()
+		isPacked := slices.ContainsFunc(plan.Findings, func(packed trainer.Finding) bool { return packed.String() == text })
+		isKnown := isPacked || found.IsInconclusive() && plan.Privacy == nil
+		if plan.Privacy != nil && found.MixesPatients {
 			text += " " + trainer.VoidsEpsilon
 		}
 		r.Warnings = append(r.Warnings, text)
