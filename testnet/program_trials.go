@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync"
 
+	"consilium/internal/base/words"
 	"consilium/node/trainer"
 	"consilium/protocol"
 	"consilium/testnet/input"
@@ -15,7 +16,15 @@ import (
 
 // tellWarnings prints what packing has found, so that a person need not wait for the results, which repeat it.
 func (x *programTraining) tellWarnings(demo rehearsal.Demo) {
-	if warnings := slices.Concat(x.plan.Warnings(), x.packWarnings); len(warnings) > 0 {
+	warnings := slices.Concat(x.plan.Warnings(), x.packWarnings)
+	ofTestSets := x.plan.TestSetWarnings()
+	for _, name := range x.Names {
+		if text, isSmall := ofTestSets[name]; isSmall {
+			warnings = append(warnings, fmt.Sprintf("At %s: %s", words.Name(name), text))
+		}
+	}
+
+	if len(warnings) > 0 {
 		demo.Progressf("Known before the training:\n  %s", strings.Join(warnings, "\n  "))
 	}
 }

@@ -43,6 +43,7 @@ consilium.fit(torch.nn.Linear(2, 1), examples(160 if number == 1 else 20), test=
 	for _, want := range []string{
 		fmt.Sprintf("a batch has 46 in place of 32, and an epoch makes %.1f passes", 7*46/200.0),
 		"no joint metrics, because Hospital-3 has fewer than 10 test examples",
+		"At Hospital-3: The test set has fewer than 10 examples",
 	} {
 		if strings.Count(text, want) != 1 {
 			t.Errorf("want %q once in\n%s", want, text)

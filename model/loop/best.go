@@ -32,10 +32,14 @@ func (l *Loop) Rule(metrics []string) (curve.Rule, error) {
 	return curve.ParseRule(best, l.Patience, metrics)
 }
 
+// bestName returns Best without its direction, or else the loss.
+func (l *Loop) bestName() string {
+	return strings.TrimPrefix(strings.TrimPrefix(cmp.Or(l.Best, "loss"), "least "), "largest ")
+}
+
 // describeBest says whether the metric is minimised or maximised, since that is guessed from its name. It returns "" without one.
 func (l *Loop) describeBest() string {
-	name := strings.TrimPrefix(strings.TrimPrefix(cmp.Or(l.Best, "loss"), "least "), "largest ")
-	rule, err := l.Rule([]string{name})
+	rule, err := l.Rule([]string{l.bestName()})
 	if err != nil || rule.Metric == "" || l.Best == keepLast {
 		return ""
 	}

@@ -1,6 +1,7 @@
 package loop
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -94,8 +95,9 @@ func (l *Loop) describeOptimiser() string {
 func (l *Loop) describeRates() string {
 	ratesIn := func(epoch int) string { return l.listByGroup(func(g Group) float64 { return g.RateIn(epoch) }) }
 	if p := l.Plateau; p != nil {
-		return fmt.Sprintf("Learning rate: %s, multiplied by %g after %s without a better test loss", ratesIn(0), p.Factor,
-			words.Count(p.Patience+1, "epoch"))
+		metric, _ := l.PlateauMetric([]string{"loss", l.bestName()})
+		return fmt.Sprintf("Learning rate: %s, multiplied by %g after %s without a better test %s", ratesIn(0), p.Factor,
+			words.Count(p.Patience+1, "epoch"), cmp.Or(metric, "metric"))
 	}
 	if !l.HasSchedule() {
 		return "Learning rate: " + ratesIn(0) + " in every epoch"

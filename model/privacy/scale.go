@@ -115,3 +115,11 @@ func (m Metrics) Means(sum []int64, hospitals int) (means []float64, patients in
 	}
 	return means, patients
 }
+
+// StandardError returns that of the noise in mean i of [Metrics.Means], by the delta method, with the same bits on every machine. It has
+// no meaning for a mean that is NaN.
+func (m Metrics) StandardError(sum []int64, i, hospitals int) float64 {
+	count := m.Decode(sum[2*i] + sum[2*i+1])
+	u := max(0, min(1, m.Decode(sum[2*i])/count))
+	return (m.Ranges[i][1] - m.Ranges[i][0]) * m.Noise(hospitals) * math.Sqrt(float64(u*u)+float64((1-u)*(1-u))) / count
+}

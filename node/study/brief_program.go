@@ -68,6 +68,9 @@ func (s *Study) briefPlan(plan *trainer.Plan, m Members, b *Brief) {
 		b.caution(fmt.Sprintf("The author accepts known faults (%s). The results can be worse than with pooled data.", strings.Join(accepted, ", ")))
 	}
 
+	if plan.NormalisesInputs() && plan.SumsGradients() && !plan.Validate {
+		b.Exact = append(b.Exact, Fact{"BatchNorm", []string{`The model scales its inputs by averages over all hospitals, as with norm="joint".`}})
+	}
 	s.briefLoop(plan, b)
 	s.briefPreparation(plan, b)
 

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -21,6 +22,21 @@ func TestApproversSeeWhatAScriptAcceptsAsARisk(t *testing.T) {
 		names := func(line string) bool { return strings.Contains(line, "accepts known faults (loss, rows)") }
 		if slices.ContainsFunc(b.condense(special), names) != (accept != "") {
 			t.Errorf("with %q, the risks are %q", accept, b.Possible())
+		}
+	}
+}
+
+func TestApproversReadThatABatchNormOfTheInputsIsJoint(t *testing.T) {
+	for _, key := range []string{"", "of_inputs = true\n"} {
+		s, err := parsePrivateProgram("", "", clippingProgram+"\n[joint_norms]\nchannels = [2]\n"+key)
+		require.NoError(t, err)
+		plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
+		require.NoError(t, err)
+
+		var b Brief
+		s.briefPlan(plan, Members{Thresholds: protocol.Thresholds{Parties: 3}}, &b)
+		if text := fmt.Sprint(b.Exact); strings.Contains(text, "scales its inputs by averages over all hospitals") != (key != "") {
+			t.Errorf("with %q, approvers read %s", key, text)
 		}
 	}
 }

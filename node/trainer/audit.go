@@ -23,6 +23,7 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 		}
 	}
 
+	b.testSets = map[string]*int{hospitals[0].Hospital: b.testExamples}
 	if b.triesMetrics {
 		b.addFindings(auditMetrics(ctx, hospitals[0], b, s))
 	}
@@ -58,6 +59,7 @@ func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config)
 	found := make([][]Finding, len(hospitals))
 	scalers := make([]scalerInputs, len(hospitals))
 	objects := make([][]fitted, len(hospitals))
+	testSets := make([]*int, len(hospitals))
 	var group sync.WaitGroup
 	for i, cfg := range hospitals {
 		group.Go(func() {
@@ -65,9 +67,13 @@ func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config)
 			found[i], own = auditHospital(ctx, cfg, b, s, i == 0, len(hospitals) > 1)
 			scalers[i] = own.scalerInputs
 			objects[i] = own.fitted
+			testSets[i] = own.testExamples
 		})
 	}
 	group.Wait()
+	for i := 1; i < len(hospitals); i++ {
+		b.testSets[hospitals[i].Hospital] = testSets[i]
+	}
 
 	// The trials on a table have said more about a loss's weights, if they have noticed them.
 	faults := slices.Concat(found...)
@@ -150,6 +156,7 @@ func (b *Bundle) compareShapes(model *initialModel) error {
 func auditHospital(ctx context.Context, cfg Config, b *Bundle, s Start, isFirst, hasOthers bool) (faults []Finding, again Bundle) {
 	// A loss can be a mean at one hospital and not at another, as one over the unpadded hours is where all stays have one length.
 	again = *b
+	again.testExamples = nil
 	trial := cfg.renamedForTrial(0)
 	trial.trialEnv = CompareFitted
 	if hasOthers && Inspect(ctx, trial, &again, s) == nil && !isFirst {

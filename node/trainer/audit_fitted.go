@@ -52,14 +52,14 @@ func (f fitted) fault() Finding {
 	class := fmt.Sprintf("%.80s", words.Printable(f.Class))
 	switch f.Kind {
 	case "loss":
-		return difference("rows", fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, %s. Write them "+
-			"as fixed numbers, in place of counting each hospital's own examples.", class, differsFromPooled)).mixing()
+		return difference("rows", fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, "+
+			"%s. Write them as fixed numbers, in place of counting each hospital's own examples.", class, differsFromPooled)).mixing()
 	case "classes":
-		return difference("rows", fmt.Sprintf("The classes of the %s have other numbers at some hospitals (class_to_idx), %s. Number them from a fixed "+
-			"list, also where a hospital lacks one.", class, differsFromPooled))
+		return difference("rows", fmt.Sprintf("The classes of the %s have other numbers at some hospitals (class_to_idx), %s. Number "+
+			"them from a fixed list, also where a hospital lacks one.", class, differsFromPooled))
 	case "length":
-		return difference("rows", fmt.Sprintf("The Dataset %s has one length at hospitals with unequal numbers of examples. Hospitals count by that length, "+
-			"%s. Let __len__ return a multiple of len(patients).", class, differsFromPooled))
+		return difference("rows", fmt.Sprintf("The Dataset %s has one length at hospitals with unequal numbers of examples. Hospitals "+
+			"count by that length, %s. Let __len__ return a multiple of len(patients).", class, differsFromPooled))
 	}
 
 	remedy := "Write its figures into the script, or fit it to public data and pack it with --file"
@@ -71,6 +71,6 @@ func (f fitted) fault() Finding {
 	case "SimpleImputer", "KNNImputer", "IterativeImputer":
 		remedy = "Fill missing values with a fixed number, or with 0 after consilium.StandardScaler"
 	}
-	return difference("rows", fmt.Sprintf("The script fits scikit-learn's %s to each hospital's own data, so it differs between the hospitals. If the "+
-		"examples pass through it, the training will differ from the pooled one. %s.", class, remedy))
+	return difference("rows", fmt.Sprintf("The script fits scikit-learn's %s to each hospital's own data, so it differs between the "+
+		"hospitals. If the examples pass through it, the training will differ from the pooled one. %s.", class, remedy))
 }

@@ -28,6 +28,9 @@ type jointNorms struct {
 	Channels []int `toml:"channels" json:"channels"`
 	// Otherwise is the warning that applies wherever the layers cannot be joint.
 	Otherwise string `toml:"otherwise" json:"otherwise"`
+	// OfInputs says that no weight acts on the inputs of any layer. Their moments then stay the same throughout the training, so that
+	// the averages settle under any optimiser, and a script need not ask for them.
+	OfInputs bool `toml:"of_inputs,omitempty" json:"of_inputs"`
 	// Control is 0 in a pack of release 0.16.0, whose κ is 0.4.
 	Control float64 `toml:"control,omitzero" json:"-"`
 }

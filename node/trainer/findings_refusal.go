@@ -71,8 +71,13 @@ func (p *Plan) CheckDifferences() error {
 			"hold: take that out of accept, and mend what the refusal then names")
 	}
 
+	if p.NormalisesInputs() && !p.options.ChoosesJointNorm && p.LocalSteps > 1 {
+		return p.refuse([]string{"The model has a BatchNorm of its inputs, which cannot be joint under local_steps. Leave out local_steps, " +
+			"or remove that layer and standardise by consilium.StandardScaler."})
+	}
+
 	isSGD := slices.Contains([]string{Average, Momentum, optimiser.Nesterov}, p.Optimiser)
-	if p.options.ChoosesJointNorm && p.normalisesJointly() && isSGD && !slices.Contains(p.options.Accept, "norm") {
+	if p.options.ChoosesJointNorm && p.normalisesJointly() && isSGD && !p.NormalisesInputs() && !slices.Contains(p.options.Accept, "norm") {
 		return p.refuse([]string{`norm: Under SGD, norm="joint" can end far below the pooled model, without any sign of that. ` +
 			`Train with Adam, or pass norm="group".`}, "norm")
 	}

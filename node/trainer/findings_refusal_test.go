@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
+	"consilium/model/privacy"
 )
 
 var noMean = difference("loss", "The loss is no mean.")
@@ -75,6 +76,24 @@ func TestJointNormsUnderSGDHaveToBeAccepted(t *testing.T) {
 		_, err := NewPlan(Plan{Bundle: b, Parties: 3, Optimiser: c.optimiser})
 		if (err != nil) != c.isRefused || errors.Is(err, ErrDiffers) != c.isRefused {
 			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
+
+func TestABatchNormOfTheInputsIsJointUnaskedOrRefused(t *testing.T) {
+	for want, plan := range map[string]Plan{
+		"":                         {Optimiser: "sgd"},
+		"Leave out local_steps":    {LocalSteps: 2},
+		"consilium.StandardScaler": {Privacy: &privacy.Settings{Epsilon: 3, Delta: 1e-5, Noises: 3}},
+	} {
+		for _, isStated := range []bool{false, true} {
+			plan.Bundle, plan.Parties = withNorms(), 3
+			plan.JointNorms.OfInputs, plan.options.ChoosesJointNorm = true, isStated
+			if _, err := NewPlan(plan); want == "" || isStated && plan.LocalSteps > 1 {
+				require.NoError(t, err)
+			} else {
+				wantError(t, err, want)
+			}
 		}
 	}
 }

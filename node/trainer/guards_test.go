@@ -210,7 +210,7 @@ func TestAHospitalAddsNothingOfAnotherModelOrRound(t *testing.T) {
 func TestApproversReadOnlyAPlainWarningAboutBatchNorm(t *testing.T) {
 	for _, change := range []func(*Bundle){
 		func(b *Bundle) { b.Method = "" },
-		func(b *Bundle) { b.JointNorms.Otherwise = strings.Repeat("a", maxFaultLength+1) },
+		func(b *Bundle) { b.JointNorms.Otherwise = strings.Repeat("a", maxFindingLength+1) },
 		func(b *Bundle) { b.JointNorms.Otherwise = "\x1b[2J" },
 	} {
 		b := withNorms()

@@ -76,28 +76,47 @@ func (p *Plan) jointClipFactor(s, next state, sum protocol.Vector) float64 {
 // least loss among those that the most hospitals have tested is kept beside it.
 func (p *Plan) keepsLastModel() bool { return p.hasEpochs() && p.Rule.Metric == "" && !p.Validate }
 
-// followLoss applies a complete evaluation of a model, whose figures are in the head of next, to the script's scheduler and to the
-// model that is kept beside the last.
-func (p *Plan) followLoss(next state, e *evaluation, model []byte) {
-	if p.keepsLastModel() {
-		next.setSectionFloats(sectionTests, float64(next.sectionInt(sectionTests)+1), float64(e.Round))
+// plateauMetric returns the metric that the script's scheduler follows, or "". A study's key best does not change it.
+func (p *Plan) plateauMetric() string {
+	if p.Loop == nil || p.Validate {
+		return ""
+	}
+	name, _ := p.Loop.PlateauMetric(p.Metrics) // checkLoop has refused a wrong one
+	return name
+}
+
+// followPlateau shows the script's scheduler the model of a round, whose figures are in the head of next. hospitals are those behind the
+// scheduler's metric, and standardError is that of its noise.
+func (p *Plan) followPlateau(next state, round int, hospitals []protocol.Party, standardError float64) {
+	value, isMeasured := next.metrics(p.Metrics)[p.plateauMetric()]
+	if !isMeasured || round == 0 { // a script's scheduler never sees the untrained model
+		return
 	}
 
+	epochs := 1.0
+	if p.dp != nil { // it has only a few evaluations, which a patience of so many epochs would outlast
+		epochs = float64(p.EvaluateEvery*p.Loop.Epochs) / float64(p.Rounds)
+	}
+	evaluated := curve.Evaluation{Round: round, Value: value, Set: numbersOf(hospitals)}
+	next.setSectionFloats(sectionPlateau, p.Loop.Plateau.Follow(next.sectionFloats(sectionPlateau), evaluated, epochs, standardError)...)
+}
+
+// keepBesideLast applies a complete evaluation of a model, whose figures are in the head of next, to the model that is kept beside the last.
+func (p *Plan) keepBesideLast(next state, e *evaluation, model []byte) {
+	if !p.keepsLastModel() {
+		return
+	}
+	next.setSectionFloats(sectionTests, float64(next.sectionInt(sectionTests)+1), float64(e.Round))
+
 	loss, isMeasured := next.metrics(p.Metrics)[metricLoss]
-	if p.Loop == nil || !isMeasured {
+	if !isMeasured {
 		return
 	}
 	candidate := curve.Evaluation{Round: e.Round, Value: loss, Set: numbersOf(p.setOfMetric(e, metricLoss))}
-
-	if plateau := p.Loop.Plateau; plateau != nil && e.Round > 0 { // a script's scheduler never sees the untrained model
-		next.setSectionFloats(sectionPlateau, plateau.Follow(next.sectionFloats(sectionPlateau), candidate)...)
+	fullest := next.fullest()
+	rule := curve.Rule{Metric: metricLoss, Least: true, Fullest: true}
+	if rule.Track(&fullest, curve.Search{}, candidate, curve.Tally{}) {
+		next.setSection(sectionFullestModel, model)
 	}
-	if p.keepsLastModel() {
-		fullest := next.fullest()
-		rule := curve.Rule{Metric: metricLoss, Least: true, Fullest: true}
-		if rule.Track(&fullest, curve.Search{}, candidate, curve.Tally{}) {
-			next.setSection(sectionFullestModel, model)
-		}
-		next.setSectionFloats(sectionFullest, fullest.Numbers()...)
-	}
+	next.setSectionFloats(sectionFullest, fullest.Numbers()...)
 }

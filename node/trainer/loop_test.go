@@ -5,6 +5,7 @@ import (
 	"math"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -189,6 +190,85 @@ func TestAPlateauLowersTheRateButAnAbsenceIsNone(t *testing.T) {
 	}
 }
 
+func TestAPlateauThatMaximisesFollowsTheMetricOfBest(t *testing.T) {
+	l := sgdLoop(8, 100, 1)
+	l.Plateau = &loop.Plateau{Factor: 0.5, Patience: 1, Threshold: 0.1, Maximises: true}
+	l.Best = "dice"
+	for name, c := range map[string]struct {
+		dice func(round int) float64
+		want float64 // the sum of the rates
+	}{
+		"rising":                  {func(round int) float64 { return float64(round) }, 8},
+		"falling":                 {func(round int) float64 { return 9 - float64(round) }, 4 + 2*0.5 + 2*0.25},
+		"rising by the threshold": {func(round int) float64 { return 1 + 0.01*float64(round) }, 4 + 2*0.5 + 2*0.25},
+	} {
+		// The first metric is the one that the hospitals vary. The plan has no rule, as under a study's best = "last".
+		p, final := scriptedHospitals{loss: c.dice}.train(t, Plan{Bundle: scriptBundle(t, l, "dice", "loss")})
+		if s, _ := p.decodeState(final); !(math.Abs(float32At(s.model, 0)-c.want) <= 1e-5) {
+			t.Errorf("%s: the rates add up to %v, want %v", name, float32At(s.model, 0), c.want)
+		}
+	}
+
+	for _, l.Best = range []string{"", "last", "loss", "least dice"} {
+		_, err := l.PlateauMetric([]string{"dice", "loss"})
+		wantError(t, err, `name one, as in best="auc"`)
+	}
+}
+
+// Ten epochs have 20 rounds, and an evaluation every second epoch. One without an improvement exhausts a patience of one epoch.
+func TestAPrivatePlateauCountsEpochs(t *testing.T) {
+	for _, c := range []struct {
+		metric        string
+		maximises     bool
+		change, rates float64 // of the metric in a round, and the sum of the rates
+	}{
+		{"loss", false, -0.02, 20},
+		{"loss", false, 0.02, 9 + 4*0.5 + 4*0.25 + 3*0.125},
+		{"accuracy", true, 0.02, 20},
+		{"accuracy", true, -0.02, 9 + 4*0.5 + 4*0.25 + 3*0.125},
+	} {
+		p := privatePlan(t, func(p *Plan) {
+			p.Metrics, p.Rounds = []string{c.metric}, 0
+			p.Loop = &loop.Loop{Epochs: 10, Best: c.metric, Optimiser: Average, Groups: []loop.Group{{Tensors: []string{"in", "out"}, Rates: []float64{1}}},
+				Plateau: &loop.Plateau{Factor: 0.5, Patience: 1, Maximises: c.maximises}}
+		})
+		state := p.initialState(nil)
+		for round := 0; round <= p.LastRound(); round++ {
+			state = privateRound(t, p, state, 2+c.change*float64(round), 1, 2, 3, 4)
+		}
+		if s, _ := p.decodeState(state); !(math.Abs(float32At(s.model, 0)/-0.6-c.rates) <= 0.1) {
+			t.Errorf("%+v: the rates add up to %v", c, float32At(s.model, 0)/-0.6)
+		}
+	}
+}
+
+func TestAPlateauIgnoresWhatNoiseExplains(t *testing.T) {
+	plateau := &loop.Plateau{Factor: 0.5}
+	first := plateau.Follow(nil, curve.Evaluation{Value: 1}, 1, 0.1)
+	for loss, want := range map[float64]float64{1.09: 1, 1.11: 0.5} {
+		if got := plateau.Reduce(plateau.Follow(first, curve.Evaluation{Value: loss}, 1, 0.1), 1); got != want {
+			t.Errorf("after a loss of 1 and one of %v ± 0.1, the rate is %v, want %v", loss, got, want)
+		}
+	}
+
+	// The standard error is that of the noise which the rounds add.
+	const draws = 400
+	p := privatePlan(t, nil)
+	metrics, squares := p.dp.metrics, 0.0
+	exact := metrics.Encode([]float64{3000, 7000})
+	for draw := range draws {
+		sum := slices.Clone(exact)
+		for hospital := range 3 {
+			privacy.AddNoise(sum, [32]byte{byte(draw), byte(draw >> 8), byte(hospital)})
+		}
+		means, _ := metrics.Means(sum, 3)
+		squares += math.Pow((means[0]-1.5)/metrics.StandardError(sum, 0, 3), 2)
+	}
+	if ratio := math.Sqrt(squares / draws); !(math.Abs(ratio-1) <= 0.15) {
+		t.Errorf("the noise is %.2f standard errors, want 1", ratio)
+	}
+}
+
 func TestAScriptEndsWithItsLastModelAndKeepsTheOneThatAllTested(t *testing.T) {
 	hospitals := scriptedHospitals{loss: func(round int) float64 { return math.Abs(float64(round) - 2) }}
 	plan := Plan{Bundle: scriptBundle(t, sgdLoop(6, 100, 1), "loss")}
@@ -209,14 +289,14 @@ func TestAStudyThatCannotFollowAScriptIsRefused(t *testing.T) {
 	plain := sgdLoop(3, 30, 1)
 	clipping, reducing := plain, plain
 	clipping.MaxGradNorm = 1
-	reducing.Plateau = &loop.Plateau{Factor: 0.5}
+	reducing.Plateau, reducing.Best = &loop.Plateau{Factor: 0.5, Maximises: true}, "dice"
 	private := &privacy.Settings{Epsilon: 3, Delta: 1e-5, Noises: 3}
 
 	for want, plan := range map[string]Plan{
-		"local_steps cannot":     {Bundle: scriptBundle(t, plain), Settings: Settings{LocalSteps: 2}},
-		"exact joint gradient":   {Bundle: scriptBundle(t, clipping), Settings: Settings{Bits: 8}},
-		"with max_grad_norm":     {Bundle: scriptBundle(t, clipping), Privacy: private},
-		"with ReduceLROnPlateau": {Bundle: scriptBundle(t, reducing, "loss"), Privacy: private},
+		"local_steps cannot":   {Bundle: scriptBundle(t, plain), Settings: Settings{LocalSteps: 2}},
+		"exact joint gradient": {Bundle: scriptBundle(t, clipping), Settings: Settings{Bits: 8}},
+		"with max_grad_norm":   {Bundle: scriptBundle(t, clipping), Privacy: private},
+		"and dice has none":    {Bundle: scriptBundle(t, reducing, "loss", "dice"), Privacy: private},
 	} {
 		plan.Parties = 4
 		_, err := NewPlan(plan)

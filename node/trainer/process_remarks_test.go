@@ -2,6 +2,7 @@ package trainer
 
 import (
 	"bytes"
+	"fmt"
 	"log/slog"
 	"math"
 	"os"
@@ -26,6 +27,40 @@ for task in consilium.rounds([("w", np.zeros(1, "f4"))], device="cuda:0"):
 	s.train(s.config(1, ""), nil, 4)
 	if text := log.String(); !strings.Contains(text, "device=cuda:0") || strings.Count(text, "cannot read") != 2 {
 		t.Errorf("the log should have the device, and a line for each new count:\n%s", text)
+	}
+}
+
+func TestAHospitalHearsOfItsSmallTestSetBeforeTheTraining(t *testing.T) {
+	s, err := packPython(t, "numpy", `
+import consilium, numpy as np
+size = 11 - consilium.start()["number"]
+for task in consilium.rounds([("w", np.zeros(1, "f4"))], ["loss"], custom=True, test_examples=size):
+    task.answer(task.arrays(), 100)
+`, Config{Number: 1})
+	require.NoError(t, err)
+	s.plan.Smallest = 10
+
+	var hospitals []Config
+	for _, number := range []int{1, 2} {
+		cfg := s.config(number, t.TempDir())
+		cfg.Hospital = fmt.Sprint("ward", number)
+		hospitals = append(hospitals, cfg)
+
+		hospital := New(t.Context(), s.plan, cfg)
+		_, err := hospital.launch(t.Context())
+		hospital.Close()
+		require.NoError(t, err)
+
+		var report curve.Report
+		require.NoError(t, report.AddRemarks(cfg.Keep, cfg.Hospital))
+		if strings.Contains(fmt.Sprint(report.Remarks), "test set has fewer than 10") != (number == 2) {
+			t.Errorf("with %d test examples, the remarks are %v", 11-number, report.Remarks)
+		}
+	}
+
+	require.NoError(t, Audit(t.Context(), s.plan.Bundle, Start{Parties: 2}, hospitals...))
+	if got := s.plan.TestSetWarnings(); len(got) != 1 || got["ward2"] == "" || bytes.Contains(s.plan.Encode(), []byte("test set")) {
+		t.Errorf("the audit warns of %q, and packs %q", got, s.plan.Findings)
 	}
 }
 

@@ -74,6 +74,7 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"weighted by rate,by group", "equal"},
 		{"rate of zero,cosine,patience", "equal"},
 		{"patient auc", "equal"},
+		{"logits,patient auc,rising plateau", "equal"},
 		{"squares,float64", "equal"},
 		{"raw outcome", "equal"},
 		{"lazy", "refused"},

@@ -23,7 +23,7 @@ import (
 const sectionNorms = "joint norms"
 
 // takeJointNorms records the layers that a program has offered, in place of its warning about them. A program that was packed without
-// them gets none. Likewise, only a new pack gets today's control.
+// them gets none. Likewise, only a new pack gets today's control, and OfInputs.
 func (b *Bundle) takeJointNorms(offered *jointNorms) {
 	wasPackedWithout := b.Untrained != "" && b.JointNorms == nil
 	if offered == nil || wasPackedWithout {
@@ -33,10 +33,15 @@ func (b *Bundle) takeJointNorms(offered *jointNorms) {
 
 	if offered.Control = b.normControl(); b.Untrained == "" {
 		offered.Control = normControl
+	} else {
+		offered.OfInputs = b.NormalisesInputs()
 	}
 	b.JointNorms = offered
 	b.Findings = slices.DeleteFunc(b.Findings, func(f Finding) bool { return f.Text == offered.Otherwise })
 }
+
+// NormalisesInputs reports whether the model has BatchNorm layers that can be joint, and all of them get its raw inputs.
+func (b *Bundle) NormalisesInputs() bool { return b.JointNorms != nil && b.JointNorms.OfInputs }
 
 // normControl returns the control that the pack records, or 0.
 func (b *Bundle) normControl() float64 { return cmp.Or(b.JointNorms, &jointNorms{}).Control }

@@ -3,7 +3,6 @@ package trainer
 import (
 	"bytes"
 	"math"
-	"slices"
 	"strings"
 	"testing"
 

@@ -189,7 +189,24 @@ class Packing(unittest.TestCase):
     def test_layers_in_training_mode_are_offered_in_place_of_the_warning(self):
         packed = self.pack(nn.BatchNorm1d(2).eval(), nn.Linear(2, 4), nn.BatchNorm1d(np.int64(4), momentum=None), nn.Linear(4, 2))
         json.dumps(packed["joint_norms"])
-        self.assertEqual(packed["joint_norms"], dict(channels=[4], otherwise=packed["faults"][0]))
+        self.assertEqual(packed["joint_norms"], dict(channels=[4], otherwise=packed["faults"][0], of_inputs=False))
+
+    def test_only_layers_of_raw_inputs_are_joint_unasked(self):
+        class Detached(nn.Linear):
+            def forward(self, x):
+                return super().forward(x).detach()
+
+        for name, layers, is_unasked in [
+                ("first", [nn.BatchNorm1d(1)], True), ("after layers without weights", [nn.Dropout(), nn.Tanh(), nn.BatchNorm1d(1)], True),
+                ("frozen", [nn.Linear(1, 1).requires_grad_(False), nn.BatchNorm1d(1)], False),
+                ("detached", [Detached(1, 1), nn.BatchNorm1d(1)], False),
+                ("beside a hidden one", [nn.BatchNorm1d(1), nn.Linear(1, 1), nn.BatchNorm1d(1)], False),
+                ("without statistics", [nn.BatchNorm1d(1, track_running_stats=False)], False)]:
+            model = nn.Sequential(*layers, nn.Linear(1, 2))
+            before = copy.deepcopy(model.state_dict())
+            (packed,), _ = run(lambda: consilium.fit(model, DATA, test=DATA), [])
+            self.assertEqual((not packed["needs_norm"], (packed["joint_norms"] or {}).get("of_inputs", False)), (is_unasked,) * 2, name)
+            self.assertTrue(all(torch.equal(value, before[key]) for key, value in model.state_dict().items()), name)
 
     def test_what_cannot_be_joint_keeps_its_warning(self):
         for norm, arguments in [(nn.BatchNorm1d(2), dict(norm="local")), (nn.BatchNorm1d(2), dict(step=penalised)),

@@ -118,6 +118,15 @@ class Reading(unittest.TestCase):
         for norm, said in ("group", "does not load"), ("freeze", "trains differently"):
             self.assertIn(said, " ".join(script(call % norm)[0][0]["faults"]))
 
+    def test_best_auc_takes_targets_as_floats(self):
+        call = "consilium.fit(line(), (X, Y.float()), nn.BCEWithLogitsLoss(), epochs=1, test=(X[:40], %s[:40]), best=%r)"
+        for targets in "Y.float()", "Y.float()[:, None]":
+            (packed, update), _ = script(call % (targets, "auc"), [{}])
+            self.assertEqual((packed["metrics"], packed["test_examples"]), (["loss", "accuracy", "auc"], 40))
+            self.assertEqual((update["metrics"]["auc"], update["values"][-40:].tolist()), (1, Y[:40].tolist()))
+        self.assertEqual(script(call % ("Y.float()", "loss"))[0][0]["metrics"], ["loss"])
+        self.assertRaisesRegex(SystemExit, "some are fractions", script, call % ("(0.1 + 0.8 * Y)", "auc"))
+
     def test_an_own_split_is_not_taken_for_the_nodes(self):
         call = "consilium.fit(model, (X[20:], Y[20:]), criterion, epochs=2, test=(X[:20], Y[:20]))"
         self.assertEqual(script(call, **TABLE)[0][0]["per_patient"], "unknown patients")
@@ -135,7 +144,7 @@ class Reading(unittest.TestCase):
             "OneCycleLR": "scheduler = lr_scheduler.OneCycleLR(optimizer, 1, 12)",
             "after each batch": "scheduler = lr_scheduler.CosineAnnealingLR(optimizer, 3 * len(loader))",
             "first rate is 0": "scheduler = lr_scheduler.LambdaLR(optimizer, lambda step: step / 9)",
-            "mode='max'": "scheduler = lr_scheduler.ReduceLROnPlateau(optimizer, 'max')",
+            "cooldown=2": "scheduler = lr_scheduler.ReduceLROnPlateau(optimizer, cooldown=2)",
             "without its optimiser": "scheduler = lr_scheduler.StepLR(optim.SGD(model.parameters(), 1), 1)",
             "WeightedRandomSampler": "loader = data.DataLoader(DATA, 8, sampler=data.WeightedRandomSampler([1] * 60, 60))",
             "SubsetRandomSampler": "loader = data.DataLoader(DATA, 8, sampler=data.SubsetRandomSampler(range(30)))",

@@ -7,7 +7,7 @@ import torch
 from .._fit.joint_norm import JointNorms
 from .._fit.learner import Learner
 from .._model import groupnorm, state
-from .pooling import LOCAL_NORM, trial_batch
+from .pooling import LOCAL_NORM, layers_of_raw_inputs, trial_batch
 
 MAX_LAYERS = 2000
 
@@ -25,7 +25,9 @@ def offer_joint_norms(learner: Learner) -> Optional[dict[str, Any]]:
     with state.unchanged(learner.model), contextlib.suppress(Exception):  # as for a gradient penalty
         is_served = _takes_joint_step(learner, norms, layers)
     learner.zero_grad()
-    return dict(channels=norms.channels, otherwise=LOCAL_NORM) if is_served else None
+    if not is_served:
+        return None
+    return dict(channels=norms.channels, otherwise=LOCAL_NORM, of_inputs=len(layers_of_raw_inputs(learner, layers)) == len(layers))
 
 
 def _takes_joint_step(learner: Learner, norms: JointNorms, layers: list[Any]) -> bool:

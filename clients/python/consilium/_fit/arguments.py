@@ -70,6 +70,11 @@ class Arguments:
     def selects_model(self) -> bool:
         return self.best is not None or self.patience is not None
 
+    @property
+    def selects_by_classes(self) -> bool:
+        """Whether best names a metric of classes."""
+        return isinstance(self.best, str) and self.best.removeprefix("largest ") in ("auc", "accuracy")
+
     def check(self) -> None:
         """Raises a TypeError for a call that no node could train."""
         if unknown := [name for name in self.refused if name not in _INSTEAD_OF]:

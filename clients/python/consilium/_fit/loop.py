@@ -56,14 +56,14 @@ class Loop:
             if arguments.rates:
                 raise CannotHonour("rates= beside an optimiser", 'give the optimiser groups, as in [{"params": …, "lr": 1e-5}, …]')
         if self.scheduler is not None:
-            loop_schedule.check(self.scheduler, self.optimizer, arguments.epochs, self._count_batches(), self._has_test())
+            loop_schedule.check(self.scheduler, self.optimizer, arguments.epochs, self._count_batches(), self.has_test())
 
     def check_selection(self, metrics: Sequence[str]) -> None:
         """Refuses best and patience without test examples. The node checks the name, against all metrics that it computes."""
-        if self._arguments.selects_model and self._arguments.best != "last" and not self._has_test():
+        if self._arguments.selects_model and self._arguments.best != "last" and not self.has_test():
             raise CannotHonour("best= or patience= without test examples", f"pass test=val_loader, which gives {', '.join(metrics)}")
 
-    def _has_test(self) -> bool:
+    def has_test(self) -> bool:
         return self._arguments.test is not None or self._arguments.inputs is not None
 
     def _count_batches(self) -> int:
@@ -96,7 +96,7 @@ class Loop:
             batch=int(getattr(self.data.loader, "batch_size", 0)),
             full_batch=self.data.is_full_batch,
             drop_last=getattr(self.data.loader, "drop_last", False),
-            no_test=not self._has_test(),
+            no_test=not self.has_test(),
             classes=loaders.digest_classes(self.data.dataset, self.test.dataset),
             max_grad_norm=float(self._arguments.max_grad_norm or 0))
         if self._arguments.selects_model:

@@ -8,7 +8,7 @@ from .._node.refusal import CannotHonour
 
 MAX_RATES = 20_000  # of all groups together, which keeps them within the header of a frame
 BY_EPOCH = "write one that steps once an epoch, such as torch.optim.lr_scheduler.CosineAnnealingLR(optimizer, T_max=epochs)"
-ON_TEST_LOSS = 'write ReduceLROnPlateau(optimizer, mode="min", factor=…, patience=…), which follows the joint loss on test='
+PLAIN_PLATEAU = "write ReduceLROnPlateau(optimizer, mode=…, factor=…, patience=…), which follows a joint metric on test="
 
 
 def is_scheduler(value: Any) -> bool:
@@ -55,20 +55,21 @@ def _counts_batches(scheduler: Any, epochs: int, batches: int) -> bool:
 
 def _check_plateau(scheduler: Any, has_test: bool) -> None:
     if type(scheduler) is not lr_scheduler.ReduceLROnPlateau:
-        raise CannotHonour(f"{type(scheduler).__name__}, which extends ReduceLROnPlateau", ON_TEST_LOSS)
-    for name, honoured in dict(mode="min", threshold_mode="rel", cooldown=0).items():
+        raise CannotHonour(f"{type(scheduler).__name__}, which extends ReduceLROnPlateau", PLAIN_PLATEAU)
+    for name, honoured in dict(threshold_mode="rel", cooldown=0).items():
         if getattr(scheduler, name) != honoured:
-            raise CannotHonour(f"{name}={getattr(scheduler, name)!r} of ReduceLROnPlateau", ON_TEST_LOSS)
+            raise CannotHonour(f"{name}={getattr(scheduler, name)!r} of ReduceLROnPlateau", PLAIN_PLATEAU)
     if len(set(scheduler.min_lrs)) > 1:
         raise CannotHonour("a min_lr for each group", "give ReduceLROnPlateau one number")
     if not has_test:
-        raise CannotHonour("ReduceLROnPlateau without a loss to follow", "pass test=val_loader, or test=train_loader for the training loss")
+        raise CannotHonour("ReduceLROnPlateau without a metric to follow", "pass test=val_loader, or test=train_loader for the training loss")
 
 
 def describe_plateau(scheduler: Any) -> Optional[dict[str, float]]:
     if not isinstance(scheduler, lr_scheduler.ReduceLROnPlateau):
         return None
-    return dict(factor=scheduler.factor, patience=int(scheduler.patience), threshold=scheduler.threshold, min_rate=scheduler.min_lrs[0])
+    return dict(factor=scheduler.factor, patience=int(scheduler.patience), threshold=scheduler.threshold, min_rate=scheduler.min_lrs[0],
+                maximises=scheduler.mode == "max")
 
 
 def play(scheduler: Any, optimizer: Any, epochs: int) -> list[list[float]]:

@@ -153,6 +153,7 @@ class Setup:
         some = learn if len(learn) else test
         self.supervised = Supervised(arguments.loss, self.table, precision.number_type(model, corrections.EXACT_ARGUMENTS),
                                      assume_logits=self._is_old_model and arguments.loss is None)
+        self.supervised.has_classes = arguments.selects_by_classes and not self.table  # whose dictionary says what the outcome is
         self.has_own_loss = not (arguments.step or arguments.loss or self.table) and _computes_own_loss(model, some, self.study)
         self.short_form = None if arguments.step or self.has_own_loss else self.supervised
 

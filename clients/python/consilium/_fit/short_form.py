@@ -26,6 +26,7 @@ class Supervised:
         self.loss, self._table = loss, table
         self.dtype = dtype  # of the model's arguments that have floats
         self.own_step: Optional[Callable[[Any, Any], Any]] = None  # the module's training_step, if that takes the place of loss
+        self.has_classes = False  # a single target is a class even as a float, or in a column
         self._fit_target: Optional[Callable[[Any, Any], Any]] = None
         self.seen: Optional[list[tuple[Any, Any]]] = None  # unless it is None, measure adds each output and target
 
@@ -59,6 +60,8 @@ class Supervised:
 
         if has_one_target and not target.is_floating_point():
             found.update(_classification_metrics(self._probabilities(model, output, len(target)), target))
+        elif self.has_classes and output.ndim <= 2 and target.ndim <= 2 and target.numel() == len(target):
+            found.update(_classification_metrics(self._probabilities(model, output, len(target)), _as_classes(target)))
         elif has_one_target and self._table:
             predicted = output if poisson.expected is None else poisson.expected  # the output may be the logarithm of a count
             found["absolute_error"] = (predicted.reshape(-1) - target).abs().mean() * self._table.scale()[1]
@@ -173,6 +176,15 @@ def _choose_target_form(loss: Any, output: torch.Tensor, target: torch.Tensor) -
         if abs(right - swapped) > 1e-4 * abs(right):
             return form
     return _TARGET_FORMS[0]
+
+
+def _as_classes(target: torch.Tensor) -> torch.Tensor:
+    """Targets such as the 0.0 and 1.0 of a binary cross-entropy, as integers. A missing one becomes −1."""
+    target = target.reshape(-1).float().nan_to_num(-1)
+    if (target != target.round()).any():
+        raise SystemExit('the AUC and the accuracy need targets of 0 or 1, and some are fractions: write best="loss", or let measure '
+                         'return "scores" and "labels"')
+    return target.long()
 
 
 def _classification_metrics(probabilities: torch.Tensor, target: torch.Tensor) -> dict[str, Any]:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -79,6 +80,10 @@ func checkStudyProgram(ctx context.Context, a *cli.App, f *CheckFlags) (*studyCh
 			remarks = append(remarks, text)
 		}
 	}
+
+	audited := *plan
+	audited.Bundle = &b
+	r.Warnings = slices.AppendSeq(r.Warnings, maps.Values(audited.TestSetWarnings())) // the study itself will record that remark
 
 	r.print(a, b.Fit())
 	return r, curve.NoteRemark(studyDir, curve.TopicRows, strings.Join(remarks, " "))

@@ -25,7 +25,9 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
             found = measure(model, batch) if measure else dict(loss=train_step(model, batch))
             if best == "accuracy":
                 known = batch[1] >= 0
-                found["accuracy"] = (model(batch[0])[known].argmax(1) == batch[1][known]).double().mean()
+                output = model(batch[0])[known]
+                threshold = 0.5 if isinstance(loss, torch.nn.BCELoss) else 0
+                found["accuracy"] = ((output.argmax(1) if output.ndim > 1 else output > threshold) == batch[1][known]).double().mean()
         return {name: float(_mean(value)) for name, value in found.items()}
 
     def merit(epoch: int, metrics: dict[str, float]) -> Optional[tuple[float, ...]]:
@@ -46,7 +48,7 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
     best = best or ("loss" if patience else None)
     history, jitter = History(), torch.Generator().manual_seed(1)
     record = merit(0, evaluate())  # the untrained model competes
-    kept, idle = saved(), 0
+    kept, idle, candidate = saved(), 0, None
 
     for epoch in range(1, epochs + 1):
         model.train()
@@ -73,8 +75,10 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
             history.setdefault(name, []).append(value)
         if not isinstance(scheduler, torch.optim.lr_scheduler.ReduceLROnPlateau):
             scheduler and scheduler.step()
-        elif epoch > 1:  # the manual says that a plateau lowers the rate one step later
+        elif epoch > 1 and scheduler.mode == "min":  # the manual says that a plateau lowers the rate one step later
             scheduler.step(history["loss"][-2])
+        elif epoch > 1 and candidate is not None:
+            scheduler.step(candidate[0])
 
         candidate = merit(epoch, metrics)
         if record is None or candidate is not None and (candidate > record or math.isnan(record[0])):

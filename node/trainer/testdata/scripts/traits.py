@@ -248,7 +248,8 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "by group": dict(scheduler="S.LambdaLR(optimizer, [lambda e, g=g: float(e >= 3 * g) + 0.01 for g in range(len(optimizer.param_groups))])"),
         "chained": dict(scheduler="S.ChainedScheduler([S.ConstantLR(optimizer, 0.3, 2), S.ExponentialLR(optimizer, 0.8)])"),
         "sequential": dict(scheduler="S.SequentialLR(optimizer, [S.LinearLR(optimizer, 0.1, total_iters=3), S.CosineAnnealingLR(optimizer, 5)], [3])"),
-        "plateau": dict(scheduler="S.ReduceLROnPlateau(optimizer, factor=0.3, patience=1, threshold=0.05, min_lr=1e-3)")},
+        "plateau": dict(scheduler="S.ReduceLROnPlateau(optimizer, factor=0.3, patience=1, threshold=0.05, min_lr=1e-3)"),
+        "rising plateau": dict(scheduler="S.ReduceLROnPlateau(optimizer, 'max', 0.3, patience=1, threshold=0.0437)", refusal="that best= maximises")},
     "clipping": {"unclipped": {}, "tight": dict(keywords=", max_grad_norm=0.1"), "loose": dict(keywords=", max_grad_norm=1.0")},
     "loader": {
         "whole": dict(batches="return DataLoader(TensorDataset(x, y), len(x))", unpack="x, y = batch"),
@@ -324,7 +325,7 @@ def write(seed: int, names: list[str]) -> str:
         if s["context"]:
             lines = [f"with {s['context']}:", *("    " + line for line in lines)]
         s["step"], s["loss"] = "def step(model, batch):\n    " + "\n    ".join(lines), "step=step"
-    if s.get("needs_classes") and (s["step"] or not s["has_classes"]):
+    if s.get("needs_classes") and (s["step"] or not (s["has_classes"] or s["target"] == "event")):
         s["keywords"] = s["keywords"].replace("'auc'", "'loss'").replace("'accuracy'", "'loss'")
     if "metric" in s:
         value = "step(model, batch)" if s["step"] else "criterion(model(x), y)"
