@@ -3,6 +3,7 @@ package testnet
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
