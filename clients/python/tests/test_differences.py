@@ -41,7 +41,7 @@ class Lengths(unittest.TestCase):
         for data, want in [(drawn, "ignores its index"), (Subset(drawn, range(300)), "ignores its index"), (drawn + DATA, "ignores its index"),
                            (Patches(400, lambda index: own.integers(60)), "ignores its index"),
                            (Patches(400, lambda index: index % 60), "repeats its examples")]:
-            self.assertIn(want, "".join(lengths.find_faults(data)))
+            self.assertIn(want, "".join(found.text for found in lengths.find_faults(data)))
         for data in (DATA, list(DATA), Patches(300, lambda index: index // 5), Patches(300, lambda index: index % 60),
                      Patches(119, lambda index: index // 2 + 0 * (index % 2)), Counted(0, drawn.choose)):
             self.assertEqual(lengths.find_faults(data), [])
