@@ -28,6 +28,9 @@ type Loop struct {
 	FineAUC bool `toml:"fine_auc,omitempty" json:"-"`
 	// BreaksTies, which the packs of release 0.17.0 have instead, lets the lower test loss decide between equal AUCs.
 	BreaksTies bool `toml:"breaks_ties,omitempty" json:"-"`
+	// PrivatePatience lets Patience end a private training at the default sampling. The packs of releases up to 0.18.0 lack it, and
+	// their logged sums go on to the last round.
+	PrivatePatience bool `toml:"private_patience,omitempty" json:"-"`
 
 	// Classes is a digest of the numbers that a Dataset such as ImageFolder has given its classes, on which all hospitals must agree.
 	Classes string `toml:"classes,omitempty" json:"classes"`

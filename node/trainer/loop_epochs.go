@@ -9,7 +9,7 @@ import (
 // roundsPerEpoch returns the rounds in which consilium.fit passes once over the examples of all hospitals.
 func (p *Plan) roundsPerEpoch(s state) int {
 	if p.dp != nil {
-		return int(min(math.Ceil(1/p.Sampling), maxRounds))
+		return int(min(math.Ceil(1/p.dp.Sampling), maxRounds))
 	}
 	return p.batchesIn(s.sectionInt(sectionPass), p.Batch)
 }
@@ -20,7 +20,11 @@ func (p *Plan) rule(s state) curve.Rule {
 	rule := p.Rule
 	if rule.InEpochs {
 		every := p.evaluationInterval(s.sectionInt(sectionPass))
-		rule.Patience = (rule.Patience*p.roundsPerEpoch(s)-1)/every + 1
+		epoch := p.roundsPerEpoch(s)
+		if p.dp != nil && p.Sampling == 0 && !p.Loop.PrivatePatience {
+			epoch = maxRounds
+		}
+		rule.Patience = (rule.Patience*epoch-1)/every + 1
 		rule.InEpochs = false
 	}
 	return rule

@@ -358,6 +358,29 @@ func TestAScriptsPatienceAndHistoryCountEpochs(t *testing.T) {
 	}
 }
 
+// An epoch has ten rounds and an evaluation, and the loss rises from the first on.
+func TestAPrivateScriptCountsEpochsAtTheDefaultSampling(t *testing.T) {
+	for untrained, want := range map[string]int{"": 3, "of a stored pack": 5} {
+		p := privatePlan(t, func(p *Plan) {
+			p.Untrained, p.Rounds, p.Sampling = untrained, 0, 0
+			p.takeLoop(&loop.Loop{Epochs: 5, Patience: 2})
+			p.Untrained = ""
+			p.Rule = curve.Rule{Metric: "loss", Least: true, Patience: 2, InEpochs: true}
+		})
+		state := p.initialState(nil)
+		for step, _, _ := p.Next(state); step != ""; step, _, _ = p.Next(state) {
+			s, _ := p.decodeState(state)
+			state = privateRound(t, p, state, 1+0.05*float64(s.step()), 1, 2, 3, 4)
+		}
+
+		s, _ := p.decodeState(state)
+		course, _ := p.Course(state)
+		if h := p.historyOf(s, course); h.Epochs != want || len(h.Metrics) != want || h.Kept != 1 {
+			t.Errorf("with the untrained model %q, the history is %+v, want %d epochs", untrained, h, want)
+		}
+	}
+}
+
 func TestAScriptsBestMustBeAMetric(t *testing.T) {
 	text := string(scriptBundle(t, sgdLoop(3, 30, 1), "dice", "accuracy").Encode())
 	for keys, want := range map[string]string{
