@@ -74,6 +74,7 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"weighted by rate,by group", "equal"},
 		{"rate of zero,cosine,patience", "equal"},
 		{"patient auc", "equal"},
+		{"logits,patient auc,rising plateau", "equal"},
 		{"squares,float64", "equal"},
 		{"raw outcome", "equal"},
 		{"lazy", "refused"},
@@ -258,7 +259,9 @@ func (r *rehearsal) run(b *trainer.Bundle, wards []string) error {
 
 	audited := *b
 	require.NoError(r, trainer.Audit(r.Context(), &audited, start, trials...))
-	fmt.Fprintln(r.log, strings.Join(audited.Faults[len(b.Faults):], "\n"))
+	for _, found := range audited.Findings[len(b.Findings):] {
+		fmt.Fprintln(r.log, found)
+	}
 	if err := audited.Refusal(); err != nil {
 		r.refusal = err.Error()
 		fmt.Fprintln(r.log, err)

@@ -23,7 +23,7 @@ import (
 const sectionNorms = "joint norms"
 
 // takeJointNorms records the layers that a program has offered, in place of its warning about them. A program that was packed without
-// them gets none. Likewise, only a new pack gets today's control.
+// them gets none. Likewise, only a new pack gets today's control, and OfInputs.
 func (b *Bundle) takeJointNorms(offered *jointNorms) {
 	wasPackedWithout := b.Untrained != "" && b.JointNorms == nil
 	if offered == nil || wasPackedWithout {
@@ -33,10 +33,15 @@ func (b *Bundle) takeJointNorms(offered *jointNorms) {
 
 	if offered.Control = b.normControl(); b.Untrained == "" {
 		offered.Control = normControl
+	} else {
+		offered.OfInputs = b.NormalisesInputs()
 	}
 	b.JointNorms = offered
-	b.Faults = slices.DeleteFunc(b.Faults, func(fault string) bool { return FindingSentence(fault) == offered.Otherwise })
+	b.Findings = slices.DeleteFunc(b.Findings, func(f Finding) bool { return f.Text == offered.Otherwise })
 }
+
+// NormalisesInputs reports whether the model has BatchNorm layers that can be joint, and all of them get its raw inputs.
+func (b *Bundle) NormalisesInputs() bool { return b.JointNorms != nil && b.JointNorms.OfInputs }
 
 // normControl returns the control that the pack records, or 0.
 func (b *Bundle) normControl() float64 { return cmp.Or(b.JointNorms, &jointNorms{}).Control }
@@ -57,7 +62,7 @@ func (t *Trainer) warnOfOldControl(r logFields) {
 
 func (b *Bundle) checkJointNorms() error {
 	l := b.JointNorms
-	if l != nil && (!b.Fit() || len(l.Otherwise) > maxFaultLength || words.Printable(l.Otherwise) != l.Otherwise) {
+	if l != nil && (!b.Fit() || len(l.Otherwise) > maxFindingLength || words.Printable(l.Otherwise) != l.Otherwise) {
 		return errors.New("[joint_norms] is only for consilium.fit, and needs a short, printable warning: run `hospital-node program check` again")
 	}
 	return l.Check()
