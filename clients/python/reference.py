@@ -15,7 +15,7 @@ A reference of the package `consilium`, generated from its docstrings by `python
 # The names of each section, as module.name.
 SECTIONS = {
     "Training a PyTorch model": "fitting.fit _data/patients.patients _data/pooled.pooled _data/pooled.Statistics "
-                                "_data/scaler.StandardScaler _model/file.load",
+                                "_data/counts.counts _data/scaler.StandardScaler _model/file.load",
     "Your own training loop": "training.run _node/rounds.rounds _node/task.Task training.start training.table",
     "Asking questions": "client.Federation client.Study client.Answer client.Training client.rehearse",
     "Errors": "client.ConsiliumError client.Refused client.NoAnswer",

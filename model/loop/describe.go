@@ -26,6 +26,9 @@ func (l *Loop) Describe() string {
 		length = words.Count(l.Epochs, "epoch")
 	}
 	parts := []string{length, l.describeBatches(), l.describeOptimiser()}
+	if l.Sampler != nil {
+		parts = append(parts, l.Sampler.describe())
+	}
 	if l.MaxGradNorm > 0 {
 		parts = append(parts, fmt.Sprintf("gradients clipped to a norm of %g", l.MaxGradNorm))
 	}

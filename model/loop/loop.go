@@ -38,6 +38,7 @@ type Loop struct {
 	Epsilon     float64 `toml:"epsilon,omitzero" json:"epsilon"`
 	MaxGradNorm float64 `toml:"max_grad_norm,omitzero" json:"max_grad_norm"` // bounds the L2 norm of the joint gradient
 
+	Sampler *Sampler `toml:"sampler" json:"sampler"`
 	Plateau *Plateau `toml:"plateau" json:"plateau"`
 	Groups  []Group  `toml:"group" json:"groups"`
 }
@@ -66,6 +67,8 @@ func (l *Loop) Check(weights []string) error {
 		return fmt.Errorf("epochs must be from 1 to %d, and the batch size positive, got %d and %d", maxEpochs, l.Epochs, l.Batch)
 	case !isNonNegative(l.MaxGradNorm):
 		return fmt.Errorf("max_grad_norm must be a positive number, got %v", l.MaxGradNorm)
+	case l.Sampler.check() != nil:
+		return l.Sampler.check()
 	case l.Optimiser == "" && l.Groups == nil && l.Plateau == nil:
 		return nil
 	case !isKnown:

@@ -76,9 +76,9 @@ func (s *Study) briefPlan(plan *trainer.Plan, m Members, b *Brief) {
 		b.Exact = append(b.Exact, Fact{"Averages of", plain.Labels(plan.Pooled, d)})
 	}
 	if hasScaler(plan) && s.Privacy != nil {
-		b.Seen = append(b.Seen, "For each column that the program scales: the number of values, their average and their spread.")
+		b.Seen = append(b.Seen, "For each column that the program scales or counts: the number of values, their average and their spread.")
 	} else if hasScaler(plan) && !plan.Validate {
-		b.Seen = append(b.Seen, "For each column that the program scales: the number of values, their exact average and their spread.",
+		b.Seen = append(b.Seen, "For each column that the program scales or counts: the number of values, their exact average and spread.",
 			"How many hospitals have patients who stand out in such a column. With too few patients, the study stops.")
 		b.caution("The program chooses the patients of these averages. " +
 			"Two averages over nearly the same patients can reveal one patient's values.")

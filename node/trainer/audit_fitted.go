@@ -14,9 +14,11 @@ import (
 // CompareFitted, in its environment, makes the Python library of a trial describe what the script has fitted.
 const CompareFitted = "CONSILIUM_COMPARE_FITTED=1"
 
+const useCounts = "In place of each hospital's own counts, take those of all from consilium.counts(labels, classes)."
+
 // fitted is the digest of one such object at one hospital. _checks/fitted.py computes it.
 type fitted struct {
-	Kind   string `json:"kind"` // transformer, classes, length or loss
+	Kind   string `json:"kind"` // transformer, classes, length, loss or sampler
 	Class  string `json:"class"`
 	Place  string `json:"place"` // among the objects of that kind and class
 	Digest string `json:"digest"`
@@ -38,11 +40,11 @@ func findUnlikeFitted(hospitals [][]fitted, hasPassedTrials bool) (faults []stri
 }
 
 // CompareHalves adds the faults of what trials on parts of one folder have fitted differently. Half of a folder may rightly lack a class
-// or change a Dataset's period, so only transformers and the tensors of the loss count.
+// or change a Dataset's period, so these two do not count.
 func (b *Bundle) CompareHalves(trials []*Bundle) {
 	var halves [][]fitted
 	for _, trial := range trials {
-		isOther := func(f fitted) bool { return f.Kind != "transformer" && f.Kind != "loss" }
+		isOther := func(f fitted) bool { return f.Kind == "classes" || f.Kind == "length" }
 		halves = append(halves, slices.DeleteFunc(slices.Clone(trial.fitted), isOther))
 	}
 	b.addFaults(findUnlikeFitted(halves, false))
@@ -52,8 +54,11 @@ func (f fitted) fault() string {
 	class := fmt.Sprintf("%.80s", words.Printable(f.Class))
 	switch f.Kind {
 	case "loss":
-		return fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, %s. Write them "+
-			"as fixed numbers, in place of counting each hospital's own examples.%s", class, differsFromPooled, codeRows+CodeMixesPatients)
+		return fmt.Sprintf("The class weights of the loss differ between the hospitals, or other tensors that %s holds, %s. %s%s",
+			class, differsFromPooled, useCounts, codeRows+CodeMixesPatients)
+	case "sampler":
+		return "The sampler gives one class different weights at different hospitals, " + differsFromPooled + ". " + useCounts +
+			" Do not divide the weights by their sum." + codeRows
 	case "classes":
 		return fmt.Sprintf("The classes of the %s have other numbers at some hospitals (class_to_idx), %s. Number them from a fixed "+
 			"list, also where a hospital lacks one.", class, differsFromPooled) + codeRows

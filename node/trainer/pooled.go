@@ -75,7 +75,8 @@ func (p *Plan) checkPooledAtStart(recorded preprocessing) error {
 	case p.Validate:
 		return errNoPooled
 	case p.pooling == nil && p.Parties > 1:
-		return errors.New("the program calls consilium.pooled, but gets no table: name a dictionary in the study")
+		return errors.New("the program calls consilium.pooled, but gets no table: name a dictionary in the study. A script that " +
+			"reads a folder has consilium.StandardScaler and consilium.counts")
 	}
 	return p.CheckPooled()
 }

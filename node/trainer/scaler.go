@@ -33,15 +33,21 @@ type scalerColumns [][]string
 
 const maxScaledColumns = 5000
 
+// countsColumn is the name of each column of consilium.counts, which sums the indicators of its classes as a scaler would.
+const countsColumn = "consilium.counts"
+
 // labels describes the columns of all scalers for a message.
 func (c scalerColumns) labels() (labels []string) {
 	for scaler, names := range c {
 		for i, name := range names {
 			label := fmt.Sprintf("%.60q", name)
-			if name == "" {
+			switch name {
+			case "":
 				label = fmt.Sprintf("X[:, %d]", i)
+			case countsColumn:
+				label = fmt.Sprintf("class %d of %s", i, countsColumn)
 			}
-			if len(c) > 1 {
+			if len(c) > 1 && name != countsColumn {
 				label += fmt.Sprintf(" of scaler %d", scaler+1)
 			}
 			labels = append(labels, label)
@@ -78,7 +84,7 @@ func (c scalerColumns) match(figures [][]scaledColumn) bool {
 	})
 }
 
-var errNoScalers = errors.New("the program fits a consilium.StandardScaler, and the model's file has no figures for its columns: use the " +
+var errNoScalers = errors.New("the program uses consilium.StandardScaler or counts, and the model's file has no figures for them: use the " +
 	"model of a study with this program, or write the figures with which it was trained into the program")
 
 // fitsScalers reports whether the figures of the program's scalers are still to be summed.

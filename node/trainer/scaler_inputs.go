@@ -102,14 +102,15 @@ func (c scalerColumns) compare(found scalerColumns) error {
 	return otherColumnsError{i, want[i]}
 }
 
-var errScalerInputVaries = errors.New("consilium.StandardScaler gets other values from one launch of the program to the next, so its " +
-	"figures would not be those of the training: make `import consilium` the first line, give each split a seed, as in " +
+var errScalerInputVaries = errors.New("consilium.StandardScaler or counts gets other values from one launch of the program to the next, so " +
+	"its figures would not be those of the training: make `import consilium` the first line, give each split a seed, as in " +
 	"random_state=0, and leave the data unchanged")
 
-// checkScalersRepeat refuses, while a program is packed, what would go wrong once the joint figures replace the stand-ins.
-func checkScalersRepeat(ctx context.Context, cfg Config, b *Bundle, s Start, first *initialModel) error {
+// separateScaled refuses, while a program is packed, what would go wrong once the joint figures replace the stand-ins. Like
+// separatePooled, it returns the model without the buffers of a loss that depend on them.
+func separateScaled(ctx context.Context, cfg Config, b *Bundle, s Start, first *initialModel) (*initialModel, error) {
 	if len(first.Scalers) == 0 {
-		return nil
+		return first, nil
 	}
 	launch := func(suffix string, figures [][]scaledColumn) (*initialModel, error) {
 		start := s
@@ -120,33 +121,38 @@ func checkScalersRepeat(ctx context.Context, cfg Config, b *Bundle, s Start, fir
 
 	shifted, err := launch("-rescaled", first.Scalers.standIns())
 	if err != nil {
-		return fmt.Errorf("try other figures for consilium.StandardScaler: %w", err)
+		return nil, fmt.Errorf("try other figures for consilium.StandardScaler or counts: %w", err)
 	}
 	changed := first.differences(shifted)
 	hasSameInputs := shifted.Scalers.digest() == first.Scalers.digest()
 	if hasSameInputs && changed == nil {
-		return nil
+		return first, nil
 	}
 
 	// A launch like the first tells chance from the effect of the figures.
 	again, err := launch("-scaled-again", nil)
 	switch {
 	case err != nil:
-		return err
+		return nil, err
 	case again.Scalers.digest() != first.Scalers.digest():
-		return errScalerInputVaries
+		return nil, errScalerInputVaries
 	case !hasSameInputs:
-		return errors.New("one consilium.StandardScaler is fitted to values that depend on another, but the hospitals sum all at once: " +
+		return nil, errors.New("one consilium.StandardScaler is fitted to values that depend on another, but the hospitals sum all at once: " +
 			"fit each to unscaled values")
 	}
 	random := first.differences(again)
+	changed = slices.DeleteFunc(changed, func(name string) bool { return slices.Contains(random, name) })
 	for _, name := range changed {
-		if !slices.Contains(random, name) {
-			return fmt.Errorf("the untrained model contains figures from consilium.StandardScaler, in %q, and these are not known until "+
-				"the study runs: scale the data, or use a buffer with persistent=False", name)
+		if !slices.Contains(first.LossBuffers, name) {
+			return nil, fmt.Errorf("the untrained model contains figures from consilium.StandardScaler or counts, in %q, and these are not "+
+				"known until the study runs: use them in the data, in a loss module, or in a buffer with persistent=False", name)
 		}
 	}
-	return nil
+	if len(changed) == 0 {
+		return first, nil
+	}
+	b.options.PooledBuffers = changed
+	return describe(ctx, cfg, b, s)
 }
 
 // scalerDigestFile, in Config.Keep, identifies the values that the disclosure rules were checked on, for launches after a restart.

@@ -49,8 +49,8 @@ func (b *Bundle) checkPrivateScalers() error {
 		return errors.New("with [privacy], consilium.StandardScaler needs the lowest and the highest plausible value of each column: write " +
 			"them as in StandardScaler(bounds=([18, 30], [100, 150])), from clinical knowledge and not from your data")
 	case len(b.Pooled) > 0:
-		return errors.New("with [privacy], consilium.StandardScaler cannot be combined with consilium.pooled, since one noisy sum precedes " +
-			"the training: use only one of them")
+		return errors.New("with [privacy], consilium.StandardScaler and counts cannot be combined with consilium.pooled, since one noisy " +
+			"sum precedes the training: use only these, or only consilium.pooled")
 	case b.PerPatient == canClip && !b.options.PerExample:
 		return errors.New("a program with consilium.StandardScaler needs per_example: run `hospital-node program check` again")
 	}

@@ -92,6 +92,11 @@ var scalerRules = []struct {
 		"to these columns, and drop or clip outliers beforehand, by fixed limits",
 }}
 
+// rareClass is the reason for a column of consilium.counts, whichever rule it breaks.
+var rareClass = fmt.Sprintf("a class needs %d patients without any one hospital's, and %d hospitals with several in it and several "+
+	"outside it; and two calls must not differ by a few patients. Merge a rare class with another, or write the weights as fixed numbers",
+	disclosure.FewestPatients, disclosure.FewestHospitals)
+
 // sizesBlock is the first sum.
 func (o options) sizesBlock(appliesRules bool) block {
 	encode := func(_ int, own ownColumn, v protocol.Vector) { own.encodeSizes(v) }
@@ -101,12 +106,20 @@ func (o options) sizesBlock(appliesRules bool) block {
 			return otherColumnsError{i, labels[i]}
 		}
 
+		names := slices.Concat(o.Scalers...)
 		for _, rule := range scalerRules {
-			var refused []string
+			var refused, classes []string
 			for i, sum := range sums {
-				if appliesRules && rule.refuses(sum) {
+				switch {
+				case !appliesRules || !rule.refuses(sum):
+				case names[i] == countsColumn:
+					classes = append(classes, labels[i])
+				default:
 					refused = append(refused, labels[i])
 				}
+			}
+			if classes != nil {
+				return fmt.Errorf("the disclosure rules refuse %s: %s", listColumns(classes), rareClass)
 			}
 			if refused != nil {
 				return fmt.Errorf("the disclosure rules refuse consilium.StandardScaler for %s: %s", listColumns(refused), rule.reason)
@@ -158,7 +171,7 @@ func (b *Bundle) RareColumns(cfg Config) (rare []RareColumn) {
 	}
 	places := unnamed.labels()
 	for i, c := range b.scalerInputs.byPatient(cfg.layout, true) {
-		if c.isNonZero() && c.Uncommon < minSharing {
+		if c.Name != countsColumn && c.isNonZero() && c.Uncommon < minSharing {
 			rare = append(rare, RareColumn{Name: c.Name, Place: places[i]})
 		}
 	}

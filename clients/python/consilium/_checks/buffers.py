@@ -32,7 +32,7 @@ def find_faults(learner: Learner, indices: list[int], has_micro_batches: bool) -
     if unlike:
         faults.append(findings.differs(
             "buffers", f"The step changes buffers for each micro-batch, and the nodes average them over the hospitals, {DIFFERS}: "
-            f"{list_names(unlike)}. Only a running mean or a count is exact, and only without micro_batch."))
+            f"{list_names(unlike)}. Give them fixed values. Only a running mean or a count is exact, without micro_batch or a sampler."))
     return faults
 
 
@@ -75,6 +75,8 @@ def _compare_with_parts(learner: Learner, indices: list[int], is_grown: bool, ha
     joint = [{name: first[name].lerp(second[name], 1 - cut / len(indices)) for name in changed}]
     if has_micro_batches:
         joint.append(after(indices[:cut], indices[cut:]))
+    if learner.learn.sampler:  # the nodes weight a hospital's buffers by its examples, and the sampler may nearly ignore it
+        joint.append(first)
 
     def tolerance(name: str) -> torch.Tensor:
         noise = 10 * (again[name] - whole[name]).norm() + 1e-5 * whole[name].norm()

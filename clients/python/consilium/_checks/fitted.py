@@ -11,7 +11,7 @@ from .._fit.setup import Setup
 from .._model import loss_modules
 from .._node import transformers
 from .._node.arrays import array
-from . import lengths
+from . import lengths, sampler_weights
 
 _MAX_VALUES = 1000  # of a tensor of the loss; a larger one is taken for data
 
@@ -23,6 +23,7 @@ def describe(setup: Setup) -> list[dict[str, str]]:
     if classes := loaders.digest_classes(setup.dataset):
         found.append(("classes", type(setup.dataset).__name__, "", classes))
     found += [("length", type(dataset).__name__, str(len(dataset)), period) for dataset, period in lengths.periods(setup.dataset)]
+    found += [("sampler", "", place, weight) for place, weight in sampler_weights.by_class(setup.learner.learn).items()]
 
     # A step may refer to all examples, or to a weight for each.
     loss, examples = setup.arguments.loss or setup.arguments.step, len(setup.learner.learn)

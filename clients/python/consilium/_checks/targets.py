@@ -33,7 +33,7 @@ def _read_targets(examples: Examples, fewest: int) -> dict[int, float]:
             break
         with contextlib.suppress(Exception):  # a collate that drops unusable examples fails on such a one alone
             if (batch := examples.collated([index])) is not None:
-                rows[index] = [_signature(part) for part in reversed(_tensors(batch))]  # among equals, the last one is the target
+                rows[index] = signatures(batch)  # among equals, the last one is the target
                 values += count_values(batch)
 
     varying = [column for column in zip(*rows.values()) if len(set(column)) > 1]
@@ -49,6 +49,11 @@ def can_be_joined(examples: Examples, indices: list[int]) -> bool:
 
 def count_values(batch: Any) -> int:
     return sum(part.numel() for part in _tensors(batch))
+
+
+def signatures(batch: Any) -> list[float]:
+    """A number for each tensor of a batch, from the last to the first."""
+    return [_signature(part) for part in reversed(_tensors(batch))]
 
 
 def _tensors(batch: Any) -> list[torch.Tensor]:

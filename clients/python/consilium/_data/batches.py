@@ -11,6 +11,7 @@ from .. import torchrun
 from .._model.lightning_hooks import BatchHooks
 from . import generators
 from .parcels import Parcel
+from .sampler import Sampler
 from .table import Rows
 
 
@@ -32,6 +33,7 @@ class Examples:
         self.why_no_batch = ""  # the Dataset's error, if the latest call of load has returned None
         self._source, self._device, self.dtype = _Source(data, collate or default_collate), device, dtype
         self.hooks = hooks
+        self.sampler: Optional[Sampler] = None  # without one, all examples are drawn alike
         self.max_batch = max_batch  # that of the script's loader, whose examples may be too large or too unequal for more
 
         # This list is the loader's sampler, and _load_by_workers refills it in place. One request is a worker's piece of a batch, so the

@@ -1,12 +1,14 @@
 """Takes a script's DataLoader apart, since the nodes decide when a batch is drawn, and how large each hospital's share is."""
 import hashlib
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, Optional
 
 import numpy as np
 import torch
-from torch.utils.data import DataLoader, IterableDataset, RandomSampler, SequentialSampler, SubsetRandomSampler, TensorDataset
+from torch.utils.data import (DataLoader, IterableDataset, RandomSampler, SequentialSampler, SubsetRandomSampler, TensorDataset,
+                              WeightedRandomSampler)
 
 from .._node.refusal import CannotHonour
+from .sampler import Sampler
 
 _MAX_COLUMNS = 9  # tensors of a full batch; a longer tuple has enough items to be a Dataset
 _PLAIN_LOADER = "write DataLoader(dataset, batch_size=…, shuffle=True)"
@@ -16,6 +18,7 @@ class Source(NamedTuple):
     dataset: Any
     loader: Any = None  # the DataLoader, if there is one
     is_full_batch: bool = False
+    sampler: Optional[Sampler] = None  # if the loader's is weighted
 
 
 def is_full_batch(data: Any) -> bool:
@@ -40,7 +43,8 @@ def unwrap(data: Any, name: str) -> Source:
         return Source(data)
 
     _check_loader(data, name)
-    return Source(dataset, data, data.batch_size == len(dataset))
+    sampler = _weighted_sampler(data, name)
+    return Source(dataset, data, data.batch_size == len(dataset) == len(data.sampler), sampler)
 
 
 def digest_classes(*datasets: Any) -> str:
@@ -67,6 +71,23 @@ def _check_loader(loader: Any, name: str) -> None:
     if type(sampler) is SubsetRandomSampler:
         raise CannotHonour(f"the SubsetRandomSampler in {name}",
                            "write DataLoader(torch.utils.data.Subset(dataset, indices), batch_size=…, shuffle=True)")
-    if type(sampler) not in (RandomSampler, SequentialSampler) or len(sampler) != len(loader.dataset):
-        raise CannotHonour(f"the {type(sampler).__name__} in {name}", f"{_PLAIN_LOADER}. To balance classes, give the loss fixed weights, "
-                           "as in CrossEntropyLoss(weight=torch.tensor([1.0, 4.0]))")
+    is_plain = type(sampler) in (RandomSampler, SequentialSampler) and len(sampler) == len(loader.dataset)
+    if not is_plain and type(sampler) is not WeightedRandomSampler:
+        raise CannotHonour(f"the {type(sampler).__name__} in {name}", f"{_PLAIN_LOADER}. To balance classes, train with a "
+                           "WeightedRandomSampler whose weights follow from consilium.counts(labels, classes)")
+
+
+def _weighted_sampler(loader: Any, name: str) -> Optional[Sampler]:
+    sampler = loader.sampler
+    if type(sampler) is not WeightedRandomSampler:
+        return None
+    if name != "data":
+        raise CannotHonour(f"the WeightedRandomSampler in {name}, since each test example counts once", _PLAIN_LOADER)
+    if not sampler.replacement:
+        raise CannotHonour("a WeightedRandomSampler without replacement", "leave out replacement=False")
+
+    weights = sampler.weights.detach().cpu().double().numpy()
+    if weights.shape != (len(loader.dataset),) or not len(weights) or not (np.isfinite(weights) & (weights >= 0)).all():
+        raise CannotHonour("the weights of the WeightedRandomSampler", "give each example a finite one of at least 0, as in "
+                           "(1 / consilium.counts(labels, classes))[labels]")
+    return Sampler(weights, int(sampler.num_samples))

@@ -41,7 +41,8 @@ def pooled(*names: str, results: Union[str, os.PathLike, None] = None) -> dict[s
         study = launch.start()
         known, lack = study.pooled, "they were not asked for when the program was packed: call consilium.pooled before fit"
         if not study.rows:
-            raise SystemExit("the program gets no table: name a table or a folder of images, and in a study its dictionary")
+            raise SystemExit("the program gets no table for consilium.pooled: name a table, and in a study its dictionary. A script that "
+                             "reads a folder has consilium.StandardScaler and consilium.counts")
         for name in names:
             if name not in study.levels and name not in study.ranges:
                 raise SystemExit(f"variable {name!r} is neither a number nor a category of the table, so consilium.pooled cannot sum it")

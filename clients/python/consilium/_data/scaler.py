@@ -1,15 +1,12 @@
-"""consilium.StandardScaler: scikit-learn's scaler, fitted to the rows of all hospitals. node/trainer/scaler.go has the sums."""
-import copy, hashlib, importlib.util, multiprocessing
+"""consilium.StandardScaler: scikit-learn's scaler, fitted to the rows of all hospitals."""
+import copy, importlib.util
 from typing import Any
 
 import numpy as np
 
-from . import scaler_rules
+from .column_sums import MAX_VALUE, announce
 from .._node.notes import noted
 from .._node.start import Start
-
-MAX_COLUMNS = 5000  # of all scalers, whose summaries have to fit the header of a frame
-MAX_VALUE = 1e20
 
 
 class _PlainScaler:
@@ -73,7 +70,8 @@ class StandardScaler(_Base):
         if x.ndim != 2 or not x.shape[1]:
             raise ValueError(f"the scaler expects a 2D array with columns, got the shape {x.shape}: for one column, use reshape(-1, 1)")
 
-        columns = _pool(x, names or [""] * x.shape[1], self.bounds)
+        bounds = None if self.bounds is None else _checked_bounds(x, self.bounds)
+        columns = announce("consilium.StandardScaler", x, names or [""] * x.shape[1], bounds) or _stand_ins(noted.scaler_inputs[-1]["columns"])
         count, mean, variance = (np.array([column[key] for column in columns], float) for key in ("count", "mean", "variance"))
         self.n_features_in_ = x.shape[1]
         self.n_samples_seen_ = count.astype(int) if np.ptp(count) else np.int64(count[0])
@@ -116,46 +114,14 @@ def _column_names(X: Any) -> list[str]:
     return names if all(isinstance(name, str) for name in names) else []
 
 
-def _pool(x: np.ndarray, names: list[str], bounds: Any) -> list[dict[str, Any]]:
-    """Announces a fit to the node, and returns the joint figures of its columns, or stand-ins."""
-    from .._node import launch  # only here, since importing it may take over standard output
-    if multiprocessing.parent_process():
-        raise SystemExit("consilium.StandardScaler is fitted in a worker process: fit it in the main one, without n_jobs")
-    study = Start.of(launch.first_frame())
-    if not study.pools_scalers:
-        raise SystemExit("consilium.StandardScaler needs hospital-node 0.15.0 or later: upgrade the node")
-    if noted.is_described:
-        raise SystemExit("consilium.StandardScaler is fitted after the training has begun, when the hospitals can no longer sum its "
-                         "figures: fit it above consilium.fit or run, and call only scaler.transform from there on")
-
-    fits = noted.scaler_inputs
-    if len(names) + sum(len(fit["columns"]) for fit in fits) > MAX_COLUMNS:
-        raise SystemExit(f"consilium.StandardScaler takes at most {MAX_COLUMNS} columns in all: scale the others by fixed numbers")
-    if len(huge := np.flatnonzero((np.abs(x) > MAX_VALUE).any(0))):
-        raise ValueError(f"the scaler's column {names[huge[0]] or huge[0]} has a value beyond {MAX_VALUE:g}: replace it by NaN")
-
-    own, digest = [], hashlib.sha256()
-    for name, column in zip(names, x.T):
-        values = np.sort(column[~np.isnan(column)] + 0.0)  # neither the rows' order nor the sign of zero matters
-        digest.update(values.tobytes())
-        own.append(_summarise(name, values))
-    if bounds is not None:
-        for summary, bounded in zip(own, _sum_bounded(x, bounds, study.inspect)):
-            summary.update(bounded)
-    fits.append({"columns": own, "rows": len(x), "digest": digest.hexdigest()})
-
-    if not study.scalers:  # the rules are checked before there are any figures
-        noted.scaled_columns += scaler_rules.check(x, fits[-1], noted.scaled_columns, study.rows)
-
-    joint = study.scalers[len(fits) - 1:]
-    if joint and len(joint[0]) == len(own):  # the node refuses other columns before any round
-        return joint[0]
-    # The checks need inputs of a realistic size, but would take exact figures for a scaler of the hospital's own.
+def _stand_ins(own: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """The checks need inputs of a realistic size, but would take exact figures for a scaler of the hospital's own."""
     return [{**column, "mean": column["mean"] + column["variance"]**0.5 / 8} for column in own]
 
 
-def _sum_bounded(x: np.ndarray, bounds: Any, is_packed: bool) -> list[dict[str, Any]]:
-    """Each column's bounds, and its sums of 1, u and 2u² − 1, where u from −1 to 1 is a value's position between them."""
+def _checked_bounds(x: np.ndarray, bounds: Any) -> tuple[np.ndarray, np.ndarray]:
+    """The low and the high bound of each column."""
+    from .._node import launch  # only here, since importing it may take over standard output
     try:
         low, high = (np.broadcast_to(np.asarray(side, float), x.shape[1]) for side in bounds)
         is_valid = ((-MAX_VALUE <= low) & (low < high) & (high <= MAX_VALUE)).all()
@@ -165,17 +131,9 @@ def _sum_bounded(x: np.ndarray, bounds: Any, is_packed: bool) -> list[dict[str, 
         raise SystemExit(f"consilium.StandardScaler needs bounds=(low, high): two finite numbers, or two lists of {x.shape[1]}, with each "
                          "low below its high")
 
+    is_packed = Start.of(launch.first_frame()).inspect
     for side, beyond in (low, x < low), (high, x > high):
         if is_packed and not beyond.any() and (x == side).sum(0).min() == 1:
             raise SystemExit("the bounds of consilium.StandardScaler are the extremes of these rows, and would reveal single patients' "
                              "values: write wider, round numbers")
-
-    u = np.clip((x - (low + high) / 2) / ((high - low) / 2), -1, 1)
-    sums = np.stack([(~np.isnan(u)).sum(0), np.nansum(u, 0), np.nansum(2 * u * u - 1, 0)], 1)
-    return [{"bounds": [low[i], high[i]], "bounded": sums[i].tolist()} for i in range(x.shape[1])]
-
-
-def _summarise(name: str, values: np.ndarray) -> dict[str, Any]:
-    uncommon = scaler_rules.count_uncommon(values)
-    mean, variance = (values.mean(), values.var()) if uncommon else (values[:1].sum(), 0)
-    return {"name": name, "count": len(values), "mean": float(mean), "variance": float(variance), "uncommon": uncommon}
+    return low, high

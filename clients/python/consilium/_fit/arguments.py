@@ -84,7 +84,7 @@ class Arguments:
         if self.step and self.loss:
             raise TypeError("consilium.fit takes step(model, batch) or loss(output, target), and not both")
         if self.standardise and self.inputs is None:
-            raise TypeError("standardise=True needs inputs and outcome: in a Dataset, standardise by the figures of consilium.pooled")
+            raise TypeError("standardise=True needs inputs and outcome: in a Dataset, standardise by consilium.StandardScaler")
         if not isinstance(self.accept, Collection) or not all(isinstance(name, str) for name in self.accept):
             raise TypeError(f'accept takes the names of findings, as in accept=["loss"], got {self.accept!r}')
         if self.missing not in (None, "indicator"):

@@ -7,6 +7,7 @@ import numpy as np
 import torch
 
 from .. import torchrun
+from .._data import sampler
 from .._data.batches import Examples
 from .._model import groupnorm, state
 from .._node import launch
@@ -240,28 +241,48 @@ class Learner:
         """Computes this rank's gradient, and returns its factor in the hospital's."""
         self.train_mode()
         self.zero_grad()
-        order = sample_order(len(self.learn), seed)
 
         # The gradient is Σ d·∇mean / Σ d over the batches of all ranks, where d is a batch's denominator. Each rank accumulates with
-        # d/unit, for its first d as unit, and _combine_ranks multiplies by unit/Σ d. The loop repeats only to replace examples that
-        # cannot be read.
-        used, total, unit, has_nan_loss = 0, 0.0, 0.0, False
-        while used < share and len(order):
-            chosen, order = order[:share - used].tolist(), order[share - used:]
-            examples, denominator = 0, 0.0
+        # d/unit, for its first d as unit, and _combine_ranks multiplies by unit/Σ d.
+        used, total, unit, has_nan_loss = list[int](), 0.0, 0.0, False
+        for chosen in self._draws(share, seed, used):
+            indices, denominator = list[int](), 0.0
             for batch in self.learn.batches(chosen, seed, self.micro_batch):
                 norms.examples = len(batch.indices)
                 loss = self.loss(batch.data, len(batch.indices))
-                examples, denominator = examples + len(batch.indices), denominator + loss.denominator
+                indices, denominator = indices + batch.indices, denominator + loss.denominator
                 if loss.denominator:  # otherwise all targets are ignored, and the mean is NaN
                     unit = unit or loss.denominator  # keeps the gradients within the range of 16-bit floats
                     norms.backward(loss.mean * (loss.denominator / unit), len(batch.indices) / unit)
                     has_nan_loss |= bool(loss.mean.isnan())
 
-            for rank_examples, rank_denominator in torchrun.gather((examples, denominator)):
-                used, total = used + rank_examples, total + rank_denominator
+            for rank_indices, rank_denominator in torchrun.gather((indices, denominator)):
+                used += rank_indices
+                total += rank_denominator
 
-        return unit / total if total else 0, BatchTotals(used, total / max(used, 1), has_nan_loss)
+        # A sampler's further draws give the hospital no more weight.
+        totals = BatchTotals(min(len(used), share), self._weigh(total / max(len(used), 1), share, seed), has_nan_loss)
+        return unit / total if total else 0, totals
+
+    def _draws(self, share: int, seed: int, used: list[int]) -> Iterator[list[int]]:
+        """The examples of a batch, and then others in place of those that cannot be read. The caller adds the readable ones to used."""
+        if self.learn.sampler:
+            failed: set[int] = set()
+            while len(set(used)) < sampler.MIN_DISTINCT:
+                yield (chosen := self.learn.sampler.draw(share, seed + len(failed), failed))
+                failed |= set(chosen) - set(used)
+        else:
+            order = sample_order(len(self.learn), seed)
+            while len(used) < share and len(order):
+                chosen, order = order[:share - len(used)].tolist(), order[share - len(used):]
+                yield chosen
+
+    def _weigh(self, denominator: float, share: int, seed: int) -> float:
+        """The node counts a hospital by its examples times their denominator, which has to include the mean of a sampler's weights."""
+        if not self.learn.sampler:
+            return denominator
+        is_plain_total = share == len(self.learn) and denominator == 1  # so that the sum has only the total weight of all hospitals
+        return denominator * self.learn.sampler.mean_weight(self.learn.unreadable) * (1 if is_plain_total else sampler.blur(share, seed))
 
     def _combine_ranks(self, factor: float) -> None:
         """Sums the ranks' gradients, each times its factor, and averages their running statistics."""

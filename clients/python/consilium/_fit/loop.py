@@ -96,6 +96,7 @@ class Loop:
             batch=int(getattr(self.data.loader, "batch_size", 0)),
             full_batch=self.data.is_full_batch,
             drop_last=getattr(self.data.loader, "drop_last", False),
+            sampler=self.data.sampler and self.data.sampler.describe(),
             no_test=not self._has_test(),
             classes=loaders.digest_classes(self.data.dataset, self.test.dataset),
             max_grad_norm=float(self._arguments.max_grad_norm or 0))

@@ -137,6 +137,7 @@ class Setup:
         # A script's own split may have the lengths of the node's by chance, and differential privacy would then clip the wrong rows.
         patients = patients_of_rows() if noted.has_divided_patients else (None, None)
         learn = self.examples(loop.data.dataset, patients[0], loop.data.loader)
+        learn.sampler = loop.data.sampler
         if loop.test.dataset is not None:
             return learn, self.examples(loop.test.dataset, patients[1], loop.test.loader)
         if self.study.validate:
