@@ -258,6 +258,38 @@ func TestAScriptMustHaveThePackedLoop(t *testing.T) {
 	}
 }
 
+func TestASamplerSetsTheLengthOfAnEpoch(t *testing.T) {
+	sampled := func(passes float64, draws int) *loop.Loop {
+		l := sgdLoop(3, 30, 1)
+		l.Sampler = &loop.Sampler{Passes: passes, Draws: draws}
+		return &l
+	}
+	for _, c := range []struct {
+		author, agreeing, other *loop.Loop // at hospitals with 70, 100 and 100 examples
+		rounds                  int        // for 300 examples in all
+	}{
+		{sampled(1, 70), sampled(1, 100), sampled(0, 70), 30},
+		{sampled(0.5, 35), sampled(0.5, 50), sampled(1, 100), 15},
+		{sampled(0, 200), sampled(2, 200), sampled(0, 201), 21},
+	} {
+		b := scriptBundle(t, sgdLoop(3, 30, 1))
+		b.takeLoop(c.author)
+		b, err := ParseBundle(b.Encode())
+		require.NoError(t, err)
+		p, err := NewPlan(Plan{Bundle: b, Parties: 4})
+		require.NoError(t, err)
+
+		if s := b.Loop.Sampler; p.RoundsFor(300) != c.rounds || s.Passes > 0 && s.Draws != 0 {
+			t.Errorf("%+v makes %d rounds, want %d, and no multiple of the author's examples", s, p.RoundsFor(300), c.rounds)
+		}
+		require.NoError(t, p.compareLoop(c.agreeing))
+		wantError(t, p.compareLoop(c.other), "num_samples")
+
+		p.Privacy = &privacy.Settings{Epsilon: 1}
+		wantError(t, p.checkLoopKeys(), "consilium.counts")
+	}
+}
+
 func TestAScriptsPatienceAndHistoryCountEpochs(t *testing.T) {
 	// An epoch has four rounds, and the loss is least after the second.
 	hospitals := scriptedHospitals{loss: func(round int) float64 { return math.Abs(float64(round) - 8) }}

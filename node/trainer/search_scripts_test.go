@@ -27,14 +27,16 @@ import (
 // the protocol. An oracle trains the same file on the pooled data with an ordinary loop, and compares what its last lines save.
 //
 // It cannot see mini-batches, dropout, tables, scalers, absences, privacy, 16-bit weights, GPUs or Lightning, and the refusal of one trait
-// hides the fault of another. A refused script is trained all the same, to see whether it really differs.
+// hides the fault of another. A refused script is trained all the same, to see whether it really differs. It is then
+// changed as the refusal advises, and trained again. Every script reads a folder, so each remedy has to do without a table.
 
 var onlyTraits = flag.String("traits", "", "traits, with commas, that TestDrawnScripts plays in place of the drawn ones")
 
 // failingVerdicts are those of judge in oracle.py that break the promise of consilium.fit.
-var failingVerdicts = []string{"silent", "clipped", "traceback", "false alarm", "wrongly refused"}
+var failingVerdicts = []string{"silent", "clipped", "traceback", "false alarm", "wrongly refused", "no remedy"}
 
-// TestDrawnScripts requires that a script gives the pooled model, or is refused with the reason, and that no equal one is refused.
+// TestDrawnScripts requires that a script gives the pooled model, or is refused with the reason and a remedy that works, and that
+// no equal one is refused.
 func TestDrawnScripts(t *testing.T) {
 	s := newScriptSearch(t)
 	if *onlyTraits != "" {
@@ -44,18 +46,40 @@ func TestDrawnScripts(t *testing.T) {
 	}
 
 	counts := map[string]int{}
-	for seed := range long.Seeds(t, 10, long.Size(10, 60, 300)) {
-		j := s.play(seed, nil)
-		t.Logf("seed %d: %v", seed, j)
-		if counts[j.Verdict]++; slices.Contains(failingVerdicts, j.Verdict) {
-			least := s.shrink(seed, j)
-			t.Errorf("CONSILIUM_SEED=%d with -traits '%s' is %v\n%s", seed, strings.Join(least.Traits, ","), least, least.said)
+	for seed := range long.Seeds(t, 6, long.Size(6, 40, 300)) {
+		for _, verdict := range s.follow(seed, nil) {
+			counts[verdict]++
 		}
 	}
 
 	t.Logf("PyTorch %s: %v", s.Torch, counts)
 	if counts["equal"] <= counts["invalid"] {
 		t.Errorf("the verdicts are %v, want far more equal scripts than invalid ones", counts)
+	}
+}
+
+// TestEveryRemedyTrains follows the advice for each trait that can be refused, beside two that make most faults show.
+func TestEveryRemedyTrains(t *testing.T) {
+	long.SkipUnlessLong(t)
+	s := newScriptSearch(t)
+	for _, trait := range s.Refusable {
+		others := []string{"skewed", "in fours"}
+		if slices.Contains([]string{"class weights", "ignore_index", "smoothed weights", "nll", "counted mask", "pixels"}, trait) {
+			others = append(others, "penalty") // without a further term they are means
+		}
+		if verdicts := s.follow(1, append(others, trait)); verdicts[len(verdicts)-1] != "equal" {
+			t.Errorf("%s leads to %v, want an equal script in the end", trait, verdicts)
+		}
+	}
+}
+
+// TestClassesAreBalancedAsOnPooledData has skewed hospitals, whose own counts are far from those of all.
+func TestClassesAreBalancedAsOnPooledData(t *testing.T) {
+	s := newScriptSearch(t)
+	for _, trait := range []string{"own counts", "own sampler"} {
+		if verdicts := s.follow(1, []string{"skewed", trait}); !slices.Equal(verdicts, []string{"refused", "equal"}) {
+			t.Errorf("%s leads to %v, want a refusal whose remedy gives the pooled model", trait, verdicts)
+		}
 	}
 }
 
@@ -107,8 +131,9 @@ func TestScriptsThatWereWrong(t *testing.T) {
 
 type scriptSearch struct {
 	*testing.T
-	Torch  string   // its version
-	Limits []string // the passages of the manual that excuse a trait
+	Torch     string   // its version
+	Limits    []string // the passages of the manual that excuse a trait
+	Refusable []string // the traits that have a remedy
 
 	requests *json.Encoder // to the oracle
 	replies  *json.Decoder
@@ -159,12 +184,30 @@ func packScript(text string) *trainer.Bundle {
 type judgement struct {
 	Traits, Wards           []string
 	Script, Verdict, Detail string
+	Remedied                []string // the traits once the advice of a refusal has been followed
 
 	said string // to its author
 }
 
 func (j judgement) String() string {
 	return fmt.Sprintf("%s [%s] %s", j.Verdict, strings.Join(j.Traits, ","), j.Detail)
+}
+
+// follow plays a script, and after each refusal the one that its remedy makes. It reports a failure, and returns the verdicts.
+func (s *scriptSearch) follow(seed uint64, traits []string) (verdicts []string) {
+	for {
+		j := s.play(seed, traits)
+		s.Logf("seed %d: %v", seed, j)
+		verdicts = append(verdicts, j.Verdict)
+		if slices.Contains(failingVerdicts, j.Verdict) {
+			least := s.shrink(seed, j)
+			s.Errorf("CONSILIUM_SEED=%d with -traits '%s' is %v\n%s", seed, strings.Join(least.Traits, ","), least, least.said)
+		}
+		if j.Verdict != "refused" {
+			return verdicts
+		}
+		traits = j.Remedied
+	}
 }
 
 // play trains and judges the script of a seed, which has the drawn traits if traits is nil.

@@ -32,6 +32,7 @@ def run_pooled(folder: pathlib.Path, script: str, **changes: Any) -> Any:
     """What the script saves if plain.fit trains it on the data of all hospitals. changes replace the arguments of that call."""
     sys.modules["consilium"] = stand_in = types.ModuleType("consilium")
     vars(stand_in)["fit"] = lambda *given, **keywords: plain.fit(*given, **keywords | changes)
+    vars(stand_in)["counts"] = lambda labels, classes: labels.bincount(minlength=classes).clamp(min=1).float().numpy()
     os.chdir(folder / "pooled")
     exec(compile(script, "train.py", "exec"), {"__name__": "__main__"})
     return torch.load("result.pt")
@@ -128,13 +129,17 @@ def main() -> None:
     torch.set_num_threads(1)
     warnings.simplefilter("ignore")
     limits = list(traits.having("limit", list(traits.SLOT_OF)).values())
-    print(json.dumps(dict(torch=torch.__version__, limits=limits)), flush=True)
+    print(json.dumps(dict(torch=torch.__version__, limits=limits, refusable=list(traits.having("remedy", list(traits.SLOT_OF))))), flush=True)
 
     for line in sys.stdin:
         request = json.loads(line)
         script = pathlib.Path(request["folder"]), request["seed"], request["traits"]
         if outcome := request.get("outcome"):
-            reply = dict(zip(("verdict", "detail"), judge(*script, **outcome)))
+            reply: dict[str, Any] = dict(zip(("verdict", "detail"), judge(*script, **outcome)))
+            if reply["verdict"] == "refused":
+                reply["remedied"] = traits.remedy(request["traits"], outcome["refusal"] if outcome["result"] else outcome["said"])
+                if set(reply["remedied"]) == set(request["traits"]):
+                    reply["verdict"] = "no remedy"
         else:
             reply = lay_out(*script)
         print(json.dumps(reply), flush=True)

@@ -90,7 +90,13 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
 
 
 def _whole(loader: Any) -> Any:
-    return loader if isinstance(loader, tuple) else next(iter(loader))
+    """A weighted sampler's batch has each example as often as it is expected, if the weights are multiples of the least."""
+    if isinstance(loader, tuple):
+        return loader
+    if (weights := getattr(loader.sampler, "weights", None)) is None:
+        return next(iter(loader))
+    copies = (weights / weights[weights > 0].min()).round().long()
+    return loader.collate_fn([loader.dataset[index] for index in torch.arange(len(weights)).repeat_interleave(copies).tolist()])
 
 
 def _mean(value: Any) -> Any:

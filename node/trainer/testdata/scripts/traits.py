@@ -4,10 +4,13 @@ A trait is text for the holes of TEMPLATE, and may have these keys too:
 
     cause    matches the refusal that names what the trait does to the training
     refusal  matches the message with which consilium.fit may refuse it
+    remedy   maps the words of such a refusal's advice to the traits of a script that follows it. Each replaces that of its slot,
+             and none stands for this slot's first
+    hidden   says that it only serves as a remedy, and is never drawn
     limit    quotes the passage of docs/reference/fit.md by which it may differ without a refusal
     rounds   says that it computes in 16 bits
 """
-import random
+import random, re
 from typing import Any
 
 TEMPLATE = """\
@@ -15,13 +18,16 @@ import consilium, atexit, copy, os, pickle, torch
 from torch import nn, optim
 from torch.nn import functional as F
 from torch.optim import lr_scheduler as S
-from torch.utils.data import ConcatDataset, DataLoader, Subset, TensorDataset
+from torch.utils.data import ConcatDataset, DataLoader, Subset, TensorDataset, WeightedRandomSampler
 
 atexit.register(os._exit, 0)  # unloading PyTorch takes longer than the script
 
 def load(name):
     cases = pickle.load(open(f"data/{{name}}.pickle", "rb"))
     return torch.tensor(cases["{input}"]){to_input}, torch.tensor(cases["{target}"]){to_target}
+
+def column(name):
+    return torch.tensor(pickle.load(open("data/train.pickle", "rb"))[name])
 
 class Net(nn.Module):
     def __init__(self):
@@ -38,6 +44,7 @@ class Net(nn.Module):
 
 def batches(x, y):
     {batches}
+{sampler}
 
 torch.manual_seed({seed})
 model = Net(){to_model}
@@ -48,7 +55,7 @@ optimizer = {optimiser}
 scheduler = {scheduler}
 {step}
 {measure}
-history = consilium.fit(model, batches(*load("train")), {loss}, optimizer=optimizer, scheduler=scheduler, epochs={epochs},
+history = consilium.fit(model, {loader}(*load("train")), {loss}, optimizer=optimizer, scheduler=scheduler, epochs={epochs},
                         test=batches(*load("test")){keywords})
 
 with torch.no_grad():
@@ -65,6 +72,9 @@ TABLE, IMAGE, TOKENS = dict(input="numbers"), dict(input="image"), dict(input="t
 BINARY, NUMBER = dict(target="event", outputs=1, ending="[:, 0]"), dict(target="value", outputs=1, ending="[:, 0]", has_classes=False)
 FLOAT, PIXELS = dict(BINARY, to_target=".float()", has_classes=False), dict(outputs=8, ending=".view(-1, 2, 2, 2)", has_classes=False)
 WEIGHTS = "weight=torch.tensor([1.0, 6.0])"
+BY_EACH, POOLED_COUNTS, RARE_CLASS = 'reduction="none"', "consilium.counts", "disclosure rules refuse class"
+WHOLE_BATCHES = {"without micro_batch or a sampler": ["at once", "no sampler"]}
+CONSTANT, FIXED_TERM = {"Give them fixed values": ["constant buffers"]}, {"Use a fixed value": ["fixed term"]}
 
 
 def embedding(options: str, **more: Any) -> dict[str, Any]:
@@ -87,6 +97,32 @@ def optimiser(name: str, rate: float, options: str = "", **more: Any) -> dict[st
     return dict(method=name, rate=rate, options=options and ", " + options, **more)
 
 
+def averaged(function: str, kind: dict[str, Any] = {}, **more: Any) -> dict[str, Any]:
+    return loss(f"lambda out, y: F.{function}, reduction='none').mean()", kind, hidden=True, **more)
+
+
+def balanced(counts: str, **more: Any) -> dict[str, Any]:
+    return loss(f"counts = {counts}\ncriterion = nn.BCEWithLogitsLoss(pos_weight=torch.tensor(float(counts[0] / counts[1])))", FLOAT, **more)
+
+
+def sampler(weights: str, **more: Any) -> dict[str, Any]:
+    """Examples without weight make the length a multiple of the total weight, so that a full batch has each example exactly as often as
+    it is expected. The first hospital has twice that length, and must not count more for it."""
+    return dict(loader="sampled", **more, sampler=f"""
+def sampled(x, y):
+    event = column("event")
+    weights = {weights}
+    spare = max(int(weights.sum()) * (2 if column("ward")[0] == 0 else 1) - len(x), 0)
+    rows, weights = [*range(len(x)), *[0] * spare], F.pad(weights, (0, spare))
+    plain = batches(x, y)
+    plain = DataLoader(TensorDataset(*plain)) if isinstance(plain, tuple) else plain
+    places = torch.tensor(getattr(plain.dataset, "indices", range(len(x)))).argsort().tolist()
+    return DataLoader(Subset(plain.dataset, [places[row] for row in rows]), len(rows), sampler=WeightedRandomSampler(weights, len(rows)),
+                      collate_fn=plain.collate_fn, num_workers=plain.num_workers)
+""")
+
+
+OWN_COUNTS = 'column("event").bincount(minlength=2).clamp(min=1)'
 EMA = "with torch.no_grad():\n    for a, b in zip({0}.parameters(), {1}.parameters()) if model.training else ():\n        a.lerp_(b, 0.3)"
 
 SLOTS: dict[str, dict[str, dict[str, Any]]] = {
@@ -100,22 +136,28 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
     "scanners": {"same": dict(shifts=[0] * 4), "shifted": dict(shifts=[0, 1, -0.7, 0.3])},
     "body": {
         "linear": dict(TABLE, body="self.body = nn.Linear(6, 8)", embed="h = torch.tanh(self.body(x))"),
-        "lazy": dict(body="self.body = nn.LazyLinear(8)", refusal="lazy layer"),
+        "lazy": dict(body="self.body = nn.LazyLinear(8)", refusal="lazy layer", remedy={"name the layer's size": []}),
         "conv": dict(IMAGE, body="self.body = nn.Sequential(nn.Conv2d(1, 2, 3, padding=1), nn.ReLU(), nn.MaxPool2d(2), nn.Flatten())"),
         "group norm": dict(IMAGE, body="self.body = nn.Sequential(nn.Conv2d(1, 2, 3), nn.GroupNorm(1, 2), nn.Flatten())"),
         "instance norm": dict(IMAGE, body="self.body = nn.Sequential(nn.Conv2d(1, 2, 3), nn.InstanceNorm2d(2, affine=True, "
-                                          "track_running_stats=True), nn.Flatten())", cause=BUFFERS),
+                                          "track_running_stats=True), nn.Flatten())", cause=BUFFERS, remedy=WHOLE_BATCHES),
         "channels last": dict(IMAGE, body="self.body = nn.Sequential(nn.Conv2d(1, 2, 1), nn.Conv2d(2, 2, 3), nn.Flatten())"
                                           ".to(memory_format=torch.channels_last)"),
         "complex": dict(body="self.body = nn.Parameter(torch.randn(6, 5, dtype=torch.cfloat) / 3)",
-                        embed="h = torch.fft.irfft(x.to(self.body.dtype) @ self.body)", refusal="complex"),
+                        embed="h = torch.fft.irfft(x.to(self.body.dtype) @ self.body)", refusal="complex", remedy={"view_as_complex": ["real pairs"]}),
+        "real pairs": dict(body="self.body = nn.Parameter(torch.randn(6, 5, 2) / 3)", hidden=True,
+                           embed="body = torch.view_as_complex(self.body)\nh = torch.fft.irfft(x.to(body.dtype) @ body)"),
         "padding_idx": embedding("padding_idx=0"), "sparse": embedding("sparse=True"),
-        "max_norm": embedding("max_norm=2.0", cause=CHANGES, refusal=FROZEN), "by frequency": embedding("scale_grad_by_freq=True", cause="counts the words"),
+        "max_norm": embedding("max_norm=2.0", cause=CHANGES, refusal=FROZEN,
+                              remedy={"constraint to a copy": ["constrained copy"], "leave that out": ["padding_idx"]}),
+        "constrained copy": dict(embedding(""), embed="h = self.body.weight.renorm(2, 0, 2.0)[x].mean(1)", hidden=True),
+        "by frequency": embedding("scale_grad_by_freq=True", cause="counts the words", remedy={"Leave it out": ["padding_idx"]}),
         "bag": dict(TOKENS, body="self.body = nn.EmbeddingBag(12, 8, mode='max', padding_idx=0)"),
         "lstm": recurrent("nn.LSTM(8, 4, batch_first=True, bidirectional=True)", "h = self.body(self.words(x))[0].mean(1)"),
         "gru": recurrent("nn.GRU(8, 8, 2, batch_first=True)", "h = self.body(self.words(x))[1][-1]"),
         "packed": recurrent("nn.GRU(8, 8)", "h = self.body(nn.utils.rnn.pack_padded_sequence(self.words(x), (x > 0).sum(1), True, False))[1][0]"),
-        "time first": recurrent("nn.GRU(8, 8)", "h = self.body(self.words(x))[0][:, 0]", cause=f"{MIXES}|{MEAN}"),
+        "time first": recurrent("nn.GRU(8, 8)", "h = self.body(self.words(x))[0][:, 0]", cause=f"{MIXES}|{MEAN}",
+                                remedy={"batch_first=True": ["gru"]}),
         "attention": recurrent("nn.MultiheadAttention(8, 2, batch_first=True)", "h = self.body(*[self.words(x)] * 3, x == 0)[0][:, 0]"),
         "transformer": recurrent("nn.TransformerEncoder(nn.TransformerEncoderLayer(8, 2, 8, 0.0, batch_first=True), 1)",
                                  "h = self.body(self.words(x), src_key_padding_mask=x == 0)[:, 0]")},
@@ -129,8 +171,10 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "scalar": dict(layer="self.gain = nn.Parameter(torch.tensor(0.3))", apply="h = h * self.gain.exp()"),
         "weight_norm": wrapped("nn.utils.weight_norm(nn.Linear(8, 8))"),
         "new weight_norm": wrapped("nn.utils.parametrizations.weight_norm(nn.Linear(8, 8))"),
-        "spectral_norm": wrapped("nn.utils.spectral_norm(nn.Linear(8, 8))", cause=BUFFERS),
-        "new spectral_norm": wrapped("nn.utils.parametrizations.spectral_norm(nn.Linear(8, 8))", cause=BUFFERS),
+        "spectral_norm": wrapped("nn.utils.spectral_norm(nn.Linear(8, 8))", cause=BUFFERS, remedy={"fixed values": ["fixed spectral_norm"]}),
+        "new spectral_norm": wrapped("nn.utils.parametrizations.spectral_norm(nn.Linear(8, 8))", cause=BUFFERS,
+                                     remedy={"fixed values": ["fixed spectral_norm"]}),
+        "fixed spectral_norm": wrapped("nn.utils.parametrizations.spectral_norm(nn.Linear(8, 8)).eval()", hidden=True),
         "orthogonal": wrapped("nn.utils.parametrizations.orthogonal(nn.Linear(8, 8))"),
         "pruned": wrapped("nn.Linear(8, 8)\nimport torch.nn.utils.prune as prune\nprune.l1_unstructured(self.layer, 'weight', 0.4)"),
         "checkpoint": dict(layer="self.layer = nn.Linear(8, 8)",
@@ -142,35 +186,50 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
                                        "self.register_buffer('offset', torch.randn(8), persistent=False)",
                                  apply="h = (h * self.kept)[:, self.order] + self.offset"),
         "large integers": dict(layer="self.register_buffer('keys', torch.randint(2**31, (8,)))", apply="h = h * (self.keys % 3 + 1) / 2",
-                               cause="integers"),
-        "running mean": dict(layer="self.register_buffer('centre', torch.zeros(8))", cause=BUFFERS,
+                               cause="integers", remedy={"persistent=False": ["unsaved integers"]}),
+        "unsaved integers": dict(layer="self.register_buffer('keys', torch.randint(2**31, (8,)), persistent=False)", hidden=True,
+                                 apply="h = h * (self.keys % 3 + 1) / 2"),
+        "running mean": dict(layer="self.register_buffer('centre', torch.zeros(8))", cause=BUFFERS, remedy=WHOLE_BATCHES,
                              apply="centred = h - self.centre\nif self.training:\n    self.centre.lerp_(h.detach().mean(0).to(self.centre), 0.2)\nh = centred"),
         "running mean first": dict(layer="self.register_buffer('centre', torch.zeros(8))", cause=f"{MEAN}|{MIXES}|{BUFFERS}",
+                                   remedy={"a mean, a softmax|a term for each example": ["running mean"], **CONSTANT},
                                    apply="if self.training:\n    self.centre.lerp_(h.detach().mean(0).to(self.centre), 0.2)\nh = h - self.centre"),
-        "running maximum": dict(layer="self.register_buffer('peak', torch.full((8,), 0.3))", cause=BUFFERS,
+        "running maximum": dict(layer="self.register_buffer('peak', torch.full((8,), 0.3))", cause=BUFFERS, remedy=CONSTANT,
                                 apply="scaled = h / self.peak.clone()\nif self.training:\n"
                                       "    self.peak.copy_(torch.maximum(self.peak, h.detach().abs().amax(0)))\nh = scaled"),
-        "annealed buffer": dict(layer="self.register_buffer('steps', torch.tensor(0))", cause=BUFFERS,
+        "annealed buffer": dict(layer="self.register_buffer('steps', torch.tensor(0))", cause=BUFFERS, remedy=CONSTANT,
                                 apply="self.steps += self.training\nh = h * (1 + self.steps / 8)"),
-        "annealed attribute": dict(layer="self.steps = 0", apply="self.steps += self.training\nh = h * (1 + self.steps / 8)", cause=COUNTS),
+        "annealed attribute": dict(layer="self.steps = 0", apply="self.steps += self.training\nh = h * (1 + self.steps / 8)", cause=COUNTS,
+                                   remedy={"Use a fixed value": []}),
         "first batch": dict(layer="self.shift = nn.Parameter(torch.zeros(8))\nself.register_buffer('ready', torch.tensor(0))", cause=CHANGES,
                             refusal=FROZEN,  # if the optimiser lacks it
+                            remedy={"start from fixed values|leave that out": ["scalar"]},
                             apply="if self.training and not self.ready:\n    self.shift.data.copy_(-h.detach().mean(0))\n    self.ready += 1\n"
                                   "h = h + self.shift"),
         "masked gradient": wrapped("nn.Linear(8, 8)\nself.layer.weight.register_hook(lambda g: g.tril())"),
         "clamped gradient": wrapped("nn.Linear(8, 8)\nself.layer.weight.register_hook(lambda g: g.clamp(-0.02, 0.02))",
-                                    cause=f"hook clips|{MEAN}"),
+                                    cause=f"hook clips|{MEAN}", remedy={"max_grad_norm=": ["no layer", "tight"]}),
         "frozen batch norm": wrapped("nn.BatchNorm1d(8)", prepare="model.layer.eval()"),
-        "batch norm": wrapped("nn.BatchNorm1d(8)", refusal=SINGLE, cause="BatchNorm")},
+        "batch norm": wrapped("nn.BatchNorm1d(8)", refusal=SINGLE, cause="BatchNorm",
+                              remedy={"be at least 3": ["in parts"], 'norm="eval"': ["kept statistics"]})},
     "loss": {
         "cross-entropy": loss("nn.CrossEntropyLoss()", target="event", outputs=2, ending="", to_target="", has_classes=True),
-        "class weights": loss(f"nn.CrossEntropyLoss({WEIGHTS})", cause=MEAN),
-        "ignore_index": loss("nn.CrossEntropyLoss(ignore_index=-1)", target="partly", cause=MEAN),
+        "class weights": loss(f"nn.CrossEntropyLoss({WEIGHTS})", cause=MEAN, remedy={BY_EACH: ["each weighted"]}),
+        "each weighted": averaged(f"cross_entropy(out, y, {WEIGHTS}"),
+        "each known": averaged("cross_entropy(out, y, ignore_index=-1", target="partly"),
+        "each smoothed": averaged(f"cross_entropy(out, y, {WEIGHTS}, label_smoothing=0.2"),
+        "each masked": averaged("binary_cross_entropy_with_logits(out, y, y >= 0", dict(FLOAT, target="partly")),
+        "each pixel": averaged(f"cross_entropy(out, y, {WEIGHTS}, ignore_index=-1", dict(PIXELS, target="pixels")),
+        "own counts": balanced(OWN_COUNTS, cause="class weights of the loss differ", remedy={POOLED_COUNTS: ["pooled counts"]}),
+        "pooled counts": balanced('consilium.counts(column("event"), 2)', refusal=RARE_CLASS, remedy={"fixed numbers": ["pos_weight"]}),
+        "ignore_index": loss("nn.CrossEntropyLoss(ignore_index=-1)", target="partly", cause=MEAN, remedy={BY_EACH: ["each known"]}),
         "smoothing": loss("nn.CrossEntropyLoss(label_smoothing=0.2)"),
-        "smoothed weights": loss(f"nn.CrossEntropyLoss({WEIGHTS}, label_smoothing=0.2)", cause=MEAN),
-        "functional smoothing": loss(f"lambda out, y: F.cross_entropy(out, y, {WEIGHTS}, label_smoothing=0.2)", cause=MEAN),
-        "nll": loss(f"nn.NLLLoss({WEIGHTS})", ending=".log_softmax(1)", cause=MEAN),
-        "sum": loss("nn.CrossEntropyLoss(reduction='sum')", slower=100, cause=MEAN, sizes=[36, 120, 60]),  # among equals, Adam cancels it
+        "smoothed weights": loss(f"nn.CrossEntropyLoss({WEIGHTS}, label_smoothing=0.2)", cause=MEAN, remedy={BY_EACH: ["each smoothed"]}),
+        "functional smoothing": loss(f"lambda out, y: F.cross_entropy(out, y, {WEIGHTS}, label_smoothing=0.2)", cause=MEAN,
+                                     remedy={BY_EACH: ["each smoothed"]}),
+        "nll": loss(f"nn.NLLLoss({WEIGHTS})", ending=".log_softmax(1)", cause=MEAN, remedy={BY_EACH: ["each weighted"]}),
+        "sum": loss("nn.CrossEntropyLoss(reduction='sum')", slower=100, cause=MEAN, remedy={"no sum": []},
+                    sizes=[36, 120, 60]),  # among equals, Adam cancels it
         "focal": loss(f"def criterion(out, y):\n    each = F.cross_entropy(out, y, {WEIGHTS}, reduction='none')\n"
                       "    return ((1 - (-each).exp())**2 * each).mean()"),
         "soft labels": loss("nn.CrossEntropyLoss()", target="soft", has_classes=False),
@@ -180,55 +239,62 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "pos_weight": loss("nn.BCEWithLogitsLoss(pos_weight=torch.tensor(5.0))", FLOAT),
         "sigmoid": loss("nn.BCELoss()", dict(FLOAT, ending="[:, 0].sigmoid()")),
         "batch's weight": loss("lambda out, y: F.binary_cross_entropy_with_logits(out, y, pos_weight=(1 - y).sum() / y.sum().clamp(min=1))",
-                               FLOAT, cause=MEAN),
+                               FLOAT, cause=MEAN, remedy={POOLED_COUNTS: ["pooled counts"]}),
         "squares": loss("nn.MSELoss()", NUMBER), "huber": loss("nn.SmoothL1Loss()", NUMBER),
         "raw outcome": loss("nn.MSELoss()", dict(NUMBER, to_target=".mul(300).add(2000)"), slower=3000),
-        "root": loss("lambda out, y: F.mse_loss(out, y).sqrt()", NUMBER, cause=MEAN),
+        "root": loss("lambda out, y: F.mse_loss(out, y).sqrt()", NUMBER, cause=MEAN, remedy={"no root": ["squares"]}),
         "learnt variance": loss("noise = nn.Parameter(torch.zeros(()))\ncriterion = lambda out, y: F.mse_loss(out, y) / noise.exp() + noise",
                                 NUMBER, extra=" + [noise]", saved=", noise=noise"),
         "counted mask": loss("def criterion(out, y):\n    known = y >= 0\n    each = F.binary_cross_entropy_with_logits(out, y, reduction='none')\n"
                              "    return (each * known).sum() / known.sum(), known.sum()", dict(FLOAT, target="partly"), is_pair=True,
-                             cause=MEAN),  # beside a term that is a mean over the examples
+                             cause=MEAN, remedy={BY_EACH: ["each masked"]}),  # beside a term that is a mean over the examples
         "mask": loss("def criterion(out, y):\n    known = y >= 0\n    each = F.binary_cross_entropy_with_logits(out, y, reduction='none')\n"
-                     "    return (each * known).sum() / known.sum().clamp(min=1)", dict(FLOAT, target="partly"), cause=MEAN),
-        "pixels": loss(f"nn.CrossEntropyLoss({WEIGHTS}, ignore_index=-1)", dict(PIXELS, target="pixels"), cause=MEAN),
+                     "    return (each * known).sum() / known.sum().clamp(min=1)", dict(FLOAT, target="partly"), cause=MEAN,
+                     remedy={r"\(mean, count\)": ["counted mask"]}),
+        "pixels": loss(f"nn.CrossEntropyLoss({WEIGHTS}, ignore_index=-1)", dict(PIXELS, target="pixels"), cause=MEAN,
+                       remedy={BY_EACH: ["each pixel"]}),
         "dice of each": loss("def criterion(out, y):\n    p, y = out.softmax(1)[:, 1].flatten(1), (y == 1).flatten(1)\n"
                              "    return 1 - ((2 * (p * y).sum(1) + 1) / ((p + y).sum(1) + 1)).mean()", dict(PIXELS, target="pixels")),
         "dice of all": loss("def criterion(out, y):\n    p = out.softmax(1)[:, 1]\n"
-                            "    return 1 - (2 * (p * (y == 1)).sum() + 1) / ((p + (y == 1)).sum() + 1)", dict(PIXELS, target="pixels"), cause=MEAN)},
+                            "    return 1 - (2 * (p * (y == 1)).sum() + 1) / ((p + (y == 1)).sum() + 1)", dict(PIXELS, target="pixels"), cause=MEAN,
+                            remedy={"a Dice of each": ["dice of each"]})},
     "term": {
         "no term": dict(term=""),
         "own step": dict(term="pass"),
         "penalty": dict(term="loss = loss + 1e-3 * sum(p.abs().sum() for p in model.parameters())"),
         "halved": dict(term="loss = loss / 2"),
         "teacher": dict(before="teacher = Net().eval()", term="loss = loss + 0.3 * F.mse_loss(out, teacher(x).detach())"),
-        "ramp by counter": dict(before="steps = 0", cause=COUNTS,
+        "fixed term": dict(term="loss = loss + 0.5 * out.square().mean()", hidden=True),
+        "ramp by counter": dict(before="steps = 0", cause=COUNTS, remedy=FIXED_TERM,
                                 term="global steps\nsteps += model.training\nloss = loss + min(steps / 8, 1) * out.square().mean()"),
         "ramp by scheduler": dict(term="loss = loss + min(scheduler.last_epoch / 8, 1) * out.square().mean()", cause=SCHEDULE,
-                                  scheduler="S.ExponentialLR(optimizer, 0.9)"),
+                                  scheduler="S.ExponentialLR(optimizer, 0.9)", remedy=FIXED_TERM),
         "ema copy": dict(before="ema = copy.deepcopy(model).requires_grad_(False).eval()", term=EMA.format("ema", "model"),
-                         saved=', ema=ema(load("probe")[0])', cause=OUTSIDE),
+                         saved=', ema=ema(load("probe")[0])', cause=OUTSIDE, remedy={"Use the model itself": []}),
         "ema in a dict": dict(before="ema = {name: p.detach().clone() for name, p in model.head.named_parameters()}", cause=OUTSIDE,
                               term="for name, p in model.head.named_parameters() if model.training else ():\n"
-                                   "    ema[name] = 0.7 * ema[name] + 0.3 * p.detach()", saved=', ema=ema["weight"]'),
+                                   "    ema[name] = 0.7 * ema[name] + 0.3 * p.detach()", saved=', ema=ema["weight"]',
+                              remedy={"Use the model itself": []}),
         "ema within": dict(before="model.ema = copy.deepcopy(model.head).requires_grad_(False)", term=EMA.format("model.ema", "model.head"),
-                           refusal=FROZEN),
-        "late term": dict(before="calls = [0]", cause=COUNTS,
+                           refusal=FROZEN, remedy={"leave that out": []}),
+        "late term": dict(before="calls = [0]", cause=COUNTS, remedy=FIXED_TERM,
                           term="calls[0] += model.training\nloss = loss + (calls[0] > 4) * out.square().mean()"),
         "weighted by rate": dict(term="loss = loss + optimizer.param_groups[-1]['lr'] / optimizer.defaults['lr'] * out.square().mean()",
-                                 scheduler="S.ExponentialLR(optimizer, 0.7)", cause=SCHEDULE),
+                                 scheduler="S.ExponentialLR(optimizer, 0.7)", cause=SCHEDULE, remedy=FIXED_TERM),
         "logged rate": dict(before="log = []", term="log.append((scheduler and scheduler.last_epoch, optimizer.param_groups[0]['lr']))"),
         "logged loss": dict(before="calls, total = 0, torch.zeros(())", term="global calls\ncalls += 1\ntotal.add_(loss.item())"),
         "input gradient": dict(term="if model.training and x.is_floating_point():\n    x = x.clone().requires_grad_()\n"
                                     "    loss = loss + torch.autograd.grad(model(x).sum(), x, create_graph=True)[0].square().mean()")},
     "optimiser": {
         "sgd": optimiser("SGD", 0.3), "momentum": optimiser("SGD", 0.1, "momentum=0.9"),
-        "nesterov": optimiser("SGD", 0.1, "momentum=0.8, nesterov=True"), "dampening": optimiser("SGD", 0.1, "momentum=0.9, dampening=0.5", refusal="dampening"),
+        "nesterov": optimiser("SGD", 0.1, "momentum=0.8, nesterov=True"),
+        "dampening": optimiser("SGD", 0.1, "momentum=0.9, dampening=0.5", refusal="dampening", remedy={"without dampening": ["momentum"]}),
         "adam": optimiser("Adam", 0.03), "betas": optimiser("Adam", 0.03, "betas=(0.0, 0.9), eps=1e-4"),
         "amsgrad": optimiser("Adam", 0.05, "betas=(0.8, 0.5), amsgrad=True"), "adamw": optimiser("AdamW", 0.03),
         "decoupled": optimiser("Adam", 0.03, "decoupled_weight_decay=True"), "fused": optimiser("AdamW", 0.03, "fused=True"),
         "foreach": optimiser("Adam", 0.03, "foreach=True"), "rmsprop": optimiser("RMSprop", 0.005),
-        "rmsprop momentum": optimiser("RMSprop", 0.003, "alpha=0.9, momentum=0.7"), "centered": optimiser("RMSprop", 0.005, "centered=True", refusal="centered"),
+        "rmsprop momentum": optimiser("RMSprop", 0.003, "alpha=0.9, momentum=0.7"),
+        "centered": optimiser("RMSprop", 0.005, "centered=True", refusal="centered", remedy={"without centered": ["rmsprop"]}),
         "adadelta": optimiser("Adadelta", 3.0, "rho=0.8")},
     "decay": {"no decay": dict(decay=""), "decay": dict(decay=", weight_decay=0.03")},
     "groups": {
@@ -239,7 +305,8 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
                                    "dict(params=[p for p in model.parameters() if p.ndim < 2], weight_decay=0)]"),
         "head only": dict(groups="list(model.head.parameters()){extra}"),
         "rate of zero": dict(groups="[dict(params=[model.head.bias], lr=0), dict(params=[p for p in model.parameters() if p is not model.head.bias]{extra})]"),
-        "listed twice": dict(groups="[*model.parameters(), *model.head.parameters()]{extra}", cause="more than once")},
+        "listed twice": dict(groups="[*model.parameters(), *model.head.parameters()]{extra}", cause="more than once",
+                             remedy={"List each once": []})},
     "scheduler": {
         "no scheduler": dict(scheduler="None"),
         "steps": dict(scheduler="S.StepLR(optimizer, 3, 0.5)"), "milestones": dict(scheduler="S.MultiStepLR(optimizer, [2, 2, 5], 0.5)"),
@@ -263,6 +330,12 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "dicts": dict(batches="return DataLoader([dict(x=a, y=b, name='case') for a, b in zip(x, y)], len(x))", needs_step=True,
                       unpack="x, y = batch['x'], batch['y']"),
         "workers": dict(batches="return DataLoader(TensorDataset(x, y), len(x), num_workers=1)")},
+    "sampler": {
+        "no sampler": dict(sampler="", loader="batches"),
+        "fixed sampler": sampler("1.0 + 2 * event"),
+        "own sampler": sampler(f"(1 / {OWN_COUNTS})[event]", cause="inverses of|gives one class", remedy={POOLED_COUNTS: ["pooled sampler"]}),
+        "pooled sampler": sampler("(lambda counts: 1.0 + round(counts[0] / counts[1]) * event)(consilium.counts(event, 2))",
+                                  refusal=RARE_CLASS, remedy={"fixed numbers": ["fixed sampler"]})},
     "selection": {
         "last": {}, "best loss": dict(keywords=", best='loss'", epochs=14), "patience": dict(keywords=", patience=2", epochs=14),
         "best accuracy": dict(keywords=", best='accuracy'", needs_classes=True, epochs=14, limit="rounding decides between equal accuracies"),
@@ -280,17 +353,36 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "autocast argument": dict(keywords=", autocast=torch.bfloat16", rounds=True),
         "autocast in step": dict(context='torch.autocast("cpu", torch.bfloat16)', needs_step=True, rounds=True),
         "autocast in forward": dict(decorator='@torch.autocast("cpu", torch.bfloat16)', to_output=".to(self.head.weight.dtype)", rounds=True),
-        "float16 in step": dict(context='torch.autocast("cpu", torch.float16)', needs_step=True, rounds=True, refusal="autocast to float16")},
+        "float16 in step": dict(context='torch.autocast("cpu", torch.float16)', needs_step=True, rounds=True, refusal="autocast to float16",
+                                remedy={"use torch.bfloat16": ["autocast in step"]})},
 }
 SLOT_OF = {name: slot for slot, traits in SLOTS.items() for name in traits}
 CHANCE = dict(sizes=0.7, labels=0.7, gaps=0.6, scanners=0.4, body=0.5, layer=0.5, loss=0.7, term=0.3, optimiser=0.7, decay=0.35, groups=0.3,
-              scheduler=0.4, clipping=0.25, loader=0.4, selection=0.25, micro_batch=0.25, norm=0.3, type=0.06, precision=0.12)
+              scheduler=0.4, clipping=0.25, loader=0.4, selection=0.25, micro_batch=0.25, norm=0.3, type=0.06, precision=0.12, sampler=0.2)
 
 
 def draw(seed: int) -> list[str]:
     """Each slot has its own random stream, so a new trait changes no other slot of a seed."""
     streams = {slot: random.Random(f"{seed} {slot}") for slot in SLOTS}
-    return [stream.choice(list(SLOTS[slot])[1:]) for slot, stream in streams.items() if stream.random() < CHANCE[slot]]
+    choices = {slot: [name for name, trait in traits.items() if not trait.get("hidden")][1:] for slot, traits in SLOTS.items()}
+    names = [stream.choice(choices[slot]) for slot, stream in streams.items() if stream.random() < CHANCE[slot]]
+
+    # Beside a sampler, a loss with a denominator of its own gets a secret random factor, which no pooled training could repeat.
+    has_denominator = any(SLOT_OF[name] == "loss" and cause == MEAN for name, cause in having("cause", names).items())
+    return [name for name in names if not (has_denominator and SLOT_OF[name] == "sampler")]
+
+
+def remedy(names: list[str], refusal: str) -> list[str]:
+    """The traits of a script once its author has followed the advice of a refusal."""
+    chosen = {SLOT_OF[name]: name for name in names}
+    for name in names:
+        trait = SLOTS[SLOT_OF[name]][name]
+        is_blamed = any(re.search(trait[key], refusal) for key in ("cause", "refusal") if key in trait)
+        advised = [others for words, others in trait.get("remedy", {}).items() if re.search(words, refusal)]
+        if is_blamed and advised:
+            replacements = advised[0] or [next(iter(SLOTS[SLOT_OF[name]]))]
+            chosen |= {SLOT_OF[other]: other for other in replacements}
+    return [chosen[slot] for slot, traits in SLOTS.items() if slot in chosen and chosen[slot] != next(iter(traits))]
 
 
 def settings(names: list[str]) -> dict[str, Any]:
@@ -302,7 +394,7 @@ def settings(names: list[str]) -> dict[str, Any]:
     return found
 
 
-def having(key: str, names: list[str]) -> dict[str, str]:
+def having(key: str, names: list[str]) -> dict[str, Any]:
     """The values of a key, by the traits that have it."""
     return {name: trait[key] for name in names if key in (trait := SLOTS[SLOT_OF[name]][name])}
 
@@ -347,6 +439,6 @@ def cases(seed: int, names: list[str], hospital: int, part: str) -> dict[str, li
         rows.append(dict(
             numbers=numbers, image=[[[r.gauss(shift + event * (i == j), 1) for j in range(4)] for i in range(4)]],
             tokens=[r.randint(1 + 3 * event, 7 + 3 * event) if k < length else 0 for k in range(5)],
-            event=event, partly=event if is_known else -1, value=event + numbers[0] / 2 + r.gauss(0, 0.3), soft=[1 - soft, soft],
+            ward=hospital, event=event, partly=event if is_known else -1, value=event + numbers[0] / 2 + r.gauss(0, 0.3), soft=[1 - soft, soft],
             pixels=[[int(event and r.random() < 0.7) if is_known or i + j else -1 for j in range(2)] for i in range(2)]))
     return {key: [row[key] for row in rows] for key in rows[0]}
