@@ -70,6 +70,8 @@ class Setup:
         if lazy := [name for name, value in (*model.named_parameters(), *model.named_buffers()) if torch.nn.parameter.is_lazy(value)]:
             raise CannotHonour(f"a lazy layer whose {lazy[0]} has no shape yet", "call the model once on a batch of zeros, before "
                                "consilium.fit, or name the layer's size")
+        if unreal := [name for name, value in model.named_parameters() if value.is_complex() and value.requires_grad]:
+            raise CannotHonour(f"the complex parameter {unreal[0]}", "store pairs of real numbers, and call torch.view_as_complex in forward")
         if norm in ("group", "freeze") and study.inspect and groupnorm.scripted(model):
             raise SystemExit(f'norm="{norm}" cannot change a BatchNorm within TorchScript: pass the model without torch.jit.script or trace')
         self.replaced_norms = groupnorm.replace(model, norm, keep_layers=not self._is_old_model)
