@@ -58,12 +58,12 @@ func TestDrawnScripts(t *testing.T) {
 	}
 }
 
-// TestEveryRemedyTrains follows the advice for each trait that can be refused, beside two that make most faults show.
+// TestEveryRemedyTrains follows the advice for each trait that can be refused, beside some that make most faults show.
 func TestEveryRemedyTrains(t *testing.T) {
 	long.SkipUnlessLong(t)
 	s := newScriptSearch(t)
 	for _, trait := range s.Refusable {
-		others := []string{"skewed", "in fours"}
+		others := []string{"large first", "skewed", "in fours"}
 		if slices.Contains([]string{"class weights", "ignore_index", "smoothed weights", "nll", "counted mask", "pixels"}, trait) {
 			others = append(others, "penalty") // without a further term they are means
 		}
@@ -77,7 +77,7 @@ func TestEveryRemedyTrains(t *testing.T) {
 func TestClassesAreBalancedAsOnPooledData(t *testing.T) {
 	s := newScriptSearch(t)
 	for _, trait := range []string{"own counts", "own sampler"} {
-		if verdicts := s.follow(1, []string{"skewed", trait}); !slices.Equal(verdicts, []string{"refused", "equal"}) {
+		if verdicts := s.follow(1, []string{"large first", "skewed", trait}); !slices.Equal(verdicts, []string{"refused", "equal"}) {
 			t.Errorf("%s leads to %v, want a refusal whose remedy gives the pooled model", trait, verdicts)
 		}
 	}
