@@ -93,8 +93,8 @@ var scalerRules = []struct {
 }}
 
 // rareClass is the reason for a column of consilium.counts, whichever rule it breaks.
-var rareClass = fmt.Sprintf("a class needs %d patients without any one hospital's, and %d hospitals with several in it and several "+
-	"outside it; and two calls must not differ by a few patients. Merge a rare class with another, or write the weights as fixed numbers",
+var rareClass = fmt.Sprintf("a class needs %d patients without any one hospital's, and %d hospitals that have several, and two "+
+	"calls must not differ by a few patients. Merge a rare class with another, or write the weights as fixed numbers",
 	disclosure.FewestPatients, disclosure.FewestHospitals)
 
 // sizesBlock is the first sum.

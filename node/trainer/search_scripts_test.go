@@ -77,9 +77,12 @@ func TestEveryRemedyTrains(t *testing.T) {
 func TestClassesAreBalancedAsOnPooledData(t *testing.T) {
 	s := newScriptSearch(t)
 	for _, trait := range []string{"own counts", "own sampler"} {
-		if verdicts := s.follow(1, []string{"large first", "skewed", trait}); !slices.Equal(verdicts, []string{"refused", "equal"}) {
+		if verdicts := s.follow(1, []string{"skewed", trait}); !slices.Equal(verdicts, []string{"refused", "equal"}) {
 			t.Errorf("%s leads to %v, want a refusal whose remedy gives the pooled model", trait, verdicts)
 		}
+	}
+	if j := s.play(1, []string{"no events first", "pooled counts"}); j.Verdict != "refused" {
+		t.Errorf("%v, want the refusal of a class that only two hospitals have\n%s", j, j.said)
 	}
 }
 

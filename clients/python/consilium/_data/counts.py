@@ -5,6 +5,7 @@ import numpy as np
 
 from . import column_sums
 from .._node.arrays import array
+from .._node.notes import noted
 
 _NAME = "consilium.counts"  # by which the node knows these columns from a scaler's
 
@@ -31,6 +32,11 @@ def counts(labels: Any, classes: int) -> np.ndarray:
                          "also of those that this hospital lacks")
 
     columns = column_sums.announce(_NAME, indicators, [_NAME] * classes, (np.zeros(classes), np.ones(classes)))
+    # For a scaler, the rules count the rows that differ from their hospital's majority. Here the rest of a column is other classes, which
+    # are checked too, so the rules can count each class itself.
+    for own, members in zip(noted.scaler_inputs[-1]["columns"], indicators.sum(0)):
+        own["uncommon"] = int(members)
+
     if columns is None:
         # The stand-ins are the same at all hospitals. They are unequal, since equal class weights would hide a loss that is no mean.
         return np.linspace(397, 101, classes).round().astype(np.float32)
