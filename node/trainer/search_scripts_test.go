@@ -30,7 +30,7 @@ import (
 // hides the fault of another. A refused script is trained all the same, to see whether it really differs. It is then
 // changed as the refusal advises, and trained again. Every script reads a folder, so each remedy has to do without a table.
 
-var onlyTraits = flag.String("traits", "", "traits, with commas, that TestDrawnScripts plays in place of the drawn ones")
+var onlyTraits = flag.String("traits", "", "traits, with commas, that a search plays in place of its own")
 
 // failingVerdicts are those of judge in oracle.py that break the promise of consilium.fit.
 var failingVerdicts = []string{"silent", "clipped", "traceback", "false alarm", "wrongly refused", "no remedy"}
@@ -62,6 +62,9 @@ func TestDrawnScripts(t *testing.T) {
 func TestEveryRemedyTrains(t *testing.T) {
 	long.SkipUnlessLong(t)
 	s := newScriptSearch(t)
+	if *onlyTraits != "" {
+		s.Refusable = strings.Split(*onlyTraits, ",")
+	}
 	for _, trait := range s.Refusable {
 		others := []string{"large first", "skewed", "in fours"}
 		if slices.Contains([]string{"class weights", "ignore_index", "smoothed weights", "nll", "counted mask", "pixels"}, trait) {

@@ -316,7 +316,8 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "chained": dict(scheduler="S.ChainedScheduler([S.ConstantLR(optimizer, 0.3, 2), S.ExponentialLR(optimizer, 0.8)])"),
         "sequential": dict(scheduler="S.SequentialLR(optimizer, [S.LinearLR(optimizer, 0.1, total_iters=3), S.CosineAnnealingLR(optimizer, 5)], [3])"),
         "plateau": dict(scheduler="S.ReduceLROnPlateau(optimizer, factor=0.3, patience=1, threshold=0.05, min_lr=1e-3)"),
-        "rising plateau": dict(scheduler="S.ReduceLROnPlateau(optimizer, 'max', 0.3, patience=1, threshold=0.0437)", refusal="that best= maximises")},
+        "rising plateau": dict(scheduler="S.ReduceLROnPlateau(optimizer, 'max', 0.3, patience=1, threshold=0.0437)", refusal="that best= maximises",
+                               remedy={'write mode="min"': ["plateau"]})},
     "clipping": {"unclipped": {}, "tight": dict(keywords=", max_grad_norm=0.1"), "loose": dict(keywords=", max_grad_norm=1.0")},
     "loader": {
         "whole": dict(batches="return DataLoader(TensorDataset(x, y), len(x))", unpack="x, y = batch"),
