@@ -101,8 +101,8 @@ def averaged(function: str, kind: dict[str, Any] = {}, **more: Any) -> dict[str,
     return loss(f"lambda out, y: F.{function}, reduction='none').mean()", kind, hidden=True, **more)
 
 
-def balanced(counts: str, **more: Any) -> dict[str, Any]:
-    return loss(f"counts = {counts}\ncriterion = nn.BCEWithLogitsLoss(pos_weight=torch.tensor(float(counts[0] / counts[1])))", FLOAT, **more)
+def balanced(counts: str, holder: str = "criterion", **more: Any) -> dict[str, Any]:
+    return loss(f"counts = {counts}\n{holder} = nn.BCEWithLogitsLoss(pos_weight=torch.tensor(float(counts[0] / counts[1])))", FLOAT, **more)
 
 
 def sampler(weights: str, **more: Any) -> dict[str, Any]:
@@ -218,10 +218,12 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "each weighted": averaged(f"cross_entropy(out, y, {WEIGHTS}"),
         "each known": averaged("cross_entropy(out, y, ignore_index=-1", target="partly"),
         "each smoothed": averaged(f"cross_entropy(out, y, {WEIGHTS}, label_smoothing=0.2"),
-        "each masked": averaged("binary_cross_entropy_with_logits(out, y, y >= 0", dict(FLOAT, target="partly")),
+        "each masked": averaged("binary_cross_entropy_with_logits(out, y, (y >= 0).to(y)", dict(FLOAT, target="partly")),
         "each pixel": averaged(f"cross_entropy(out, y, {WEIGHTS}, ignore_index=-1", dict(PIXELS, target="pixels")),
         "own counts": balanced(OWN_COUNTS, cause="class weights of the loss differ", remedy={POOLED_COUNTS: ["pooled counts"]}),
-        "pooled counts": balanced('consilium.counts(column("event"), 2)', refusal=RARE_CLASS, remedy={"fixed numbers": ["pos_weight"]}),
+        "pooled counts": balanced('consilium.counts(column("event"), 2)', "criterion = model.criterion",  # as in a LightningModule
+                                  saved=', **{"criterion.pos_weight": criterion.pos_weight}',  # which leaves the state_dict
+                                  refusal=RARE_CLASS, remedy={"fixed numbers": ["pos_weight"]}),
         "ignore_index": loss("nn.CrossEntropyLoss(ignore_index=-1)", target="partly", cause=MEAN, remedy={BY_EACH: ["each known"]}),
         "smoothing": loss("nn.CrossEntropyLoss(label_smoothing=0.2)"),
         "smoothed weights": loss(f"nn.CrossEntropyLoss({WEIGHTS}, label_smoothing=0.2)", cause=MEAN, remedy={BY_EACH: ["each smoothed"]}),
