@@ -52,7 +52,7 @@ class Reading(unittest.TestCase):
                                   "moved = model[1].bias - before", [{"result": True, "shift": 1}])
         self.assertEqual(packed["loop"], dict(
             epochs=3, batch=16, full_batch=False, drop_last=False, max_grad_norm=0, optimiser="nesterov", momentum=0.9, plateau=None,
-            no_test=False, classes="", groups=[dict(tensors=["1.weight", "1.bias"], l2=0.01, rates=[0.1, 0.1, 0.05])]))
+            sampler=None, no_test=False, classes="", groups=[dict(tensors=["1.weight", "1.bias"], l2=0.01, rates=[0.1, 0.1, 0.05])]))
         self.assertEqual(([t["kind"] for t in packed["tensors"]], packed["faults"]), (["fixed", "fixed", "weight", "weight"], []))
 
         np.testing.assert_allclose(names["moved"].detach(), 1, atol=1e-6)
