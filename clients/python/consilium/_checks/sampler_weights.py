@@ -33,7 +33,7 @@ def by_class(examples: Examples) -> dict[str, float]:
                 if signatures := targets.signatures(examples.collated([index])):
                     rows.append([(signature, weight) for signature in signatures])
 
-    found = {}
+    found: dict[str, float] = {}
     for field, pairs in enumerate(map(set, zip(*rows))):
         if len(dict(pairs)) == len(pairs) <= min(len(rows) / 2, MAX_LEVELS):
             found |= {f"{field} {value:.9g}": weight for value, weight in sorted(pairs)}
