@@ -52,7 +52,7 @@ class Reading(unittest.TestCase):
                                   "moved = model[1].bias - before", [{"result": True, "shift": 1}])
         self.assertEqual(packed["loop"], dict(
             epochs=3, batch=16, full_batch=False, drop_last=False, max_grad_norm=0, optimiser="nesterov", momentum=0.9, plateau=None,
-            no_test=False, classes="", groups=[dict(tensors=["1.weight", "1.bias"], l2=0.01, rates=[0.1, 0.1, 0.05])]))
+            sampler=None, no_test=False, classes="", groups=[dict(tensors=["1.weight", "1.bias"], l2=0.01, rates=[0.1, 0.1, 0.05])]))
         self.assertEqual(([t["kind"] for t in packed["tensors"]], packed["faults"]), (["fixed", "fixed", "weight", "weight"], []))
 
         np.testing.assert_allclose(names["moved"].detach(), 1, atol=1e-6)
@@ -146,7 +146,9 @@ class Reading(unittest.TestCase):
             "first rate is 0": "scheduler = lr_scheduler.LambdaLR(optimizer, lambda step: step / 9)",
             "cooldown=2": "scheduler = lr_scheduler.ReduceLROnPlateau(optimizer, cooldown=2)",
             "without its optimiser": "scheduler = lr_scheduler.StepLR(optim.SGD(model.parameters(), 1), 1)",
-            "WeightedRandomSampler": "loader = data.DataLoader(DATA, 8, sampler=data.WeightedRandomSampler([1] * 60, 60))",
+            "WeightedRandomSampler in test": "loader = data.DataLoader(DATA, 8, sampler=data.WeightedRandomSampler([1] * 60, 60))",
+            "without replacement": "loader = data.DataLoader(DATA, 8, sampler=data.WeightedRandomSampler([1] * 60, 30, False))",
+            "weights of the": "loader = data.DataLoader(DATA, 8, sampler=data.WeightedRandomSampler([1, 4], 60))",
             "SubsetRandomSampler": "loader = data.DataLoader(DATA, 8, sampler=data.SubsetRandomSampler(range(30)))",
             "batch_sampler": "loader = data.DataLoader(DATA, batch_sampler=[[0, 1]])",
             "generator": "loader = (batch for batch in loader)",
