@@ -34,7 +34,8 @@ def by_class(examples: Examples) -> dict[str, float]:
                     rows.append([(signature, weight) for signature in signatures])
 
     found: dict[str, float] = {}
-    for field, pairs in enumerate(map(set, zip(*rows))):
+    for field, column in enumerate(zip(*rows)):
+        pairs: set[tuple[float, float]] = set(column)
         if len(dict(pairs)) == len(pairs) <= min(len(rows) / 2, MAX_LEVELS):
             found |= {f"{field} {value:.9g}": weight for value, weight in sorted(pairs)}
     return found
