@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/big"
 
+	"consilium/internal/base/cores"
 	"consilium/paillier/internal/kernel"
 )
 
@@ -197,7 +198,7 @@ func (m *modulus) mulVarTime(a, b batch) batch {
 // mul returns the elementwise product of secret residues.
 func (m *modulus) mul(a, b secretBatch) secretBatch {
 	out := m.newBatch(a.count)
-	parallel(len(out.blocks), func(i int) { m.kernel.Mul(out.blocks[i], a.blocks[i], b.blocks[i]) })
+	cores.Each(len(out.blocks), func(i int) { m.kernel.Mul(out.blocks[i], a.blocks[i], b.blocks[i]) })
 	return secretBatch(out)
 }
 
@@ -219,7 +220,7 @@ func (m *modulus) product(b batch) batch {
 // inverseVarTime inverts a batch of units, with one modular inversion per block.
 func (m *modulus) inverseVarTime(b batch) batch {
 	out := m.newBatch(b.count)
-	parallel(len(out.blocks), func(i int) {
+	cores.Each(len(out.blocks), func(i int) {
 		if err := m.kernel.InvertVarTime(out.blocks[i], b.blocks[i]); err != nil {
 			panic("paillier: " + err.Error()) // decoded values are units, and so are their powers
 		}

@@ -7,6 +7,8 @@ import (
 	"io"
 	"math/big"
 	"slices"
+
+	"consilium/internal/base/cores"
 )
 
 // Partials are one holder's partial decryptions c^(2·n!·f(i)) of a list of ciphertexts.
@@ -54,7 +56,7 @@ func (k *ThresholdKey) partials(ctx context.Context, s *KeyShare, c *Ciphertexts
 	out := m.newBatch(c.Len())
 	from := c.values.split(lanes)
 	to := out.split(lanes)
-	parallel(len(to), func(i int) {
+	cores.Each(len(to), func(i int) {
 		if ctx.Err() == nil {
 			m.kernel.Exp(to[i], from[i], [][]byte{exponent})
 		}

@@ -3,6 +3,7 @@ package paillier
 import (
 	"math/big"
 
+	"consilium/internal/base/cores"
 	"consilium/paillier/internal/kernel"
 )
 
@@ -10,7 +11,7 @@ import (
 func (m *modulus) exp(b secretBatch, exponents [][]byte) secretBatch {
 	out := m.newBatch(b.count)
 	from, to := batch(b).split(lanes), out.split(lanes)
-	parallel(len(to), func(i int) { m.kernel.Exp(to[i], from[i], exponentsOfPart(exponents, i)) })
+	cores.Each(len(to), func(i int) { m.kernel.Exp(to[i], from[i], exponentsOfPart(exponents, i)) })
 	return secretBatch(out)
 }
 
@@ -31,7 +32,7 @@ func (m *modulus) expVarTime(b batch, exponents ...*big.Int) batch {
 func (m *modulus) expPublicVarTime(b secretBatch, exponents ...*big.Int) secretBatch {
 	out := m.newBatch(b.count)
 	from, to := batch(b).split(lanes), out.split(lanes)
-	parallel(len(to), func(i int) { m.kernel.ExpVarTime(to[i], from[i], exponentsOfPart(exponents, i)) })
+	cores.Each(len(to), func(i int) { m.kernel.ExpVarTime(to[i], from[i], exponentsOfPart(exponents, i)) })
 	return secretBatch(out)
 }
 
@@ -46,7 +47,7 @@ func (m *modulus) powersVarTime(bases []batch, exponents []*big.Int) batch {
 			from[i] = append(from[i], part)
 		}
 	}
-	parallel(len(to), func(i int) { m.kernel.MultiExpVarTime(to[i], from[i], exponents) })
+	cores.Each(len(to), func(i int) { m.kernel.MultiExpVarTime(to[i], from[i], exponents) })
 	return out
 }
 
@@ -60,7 +61,7 @@ func (m *modulus) combinationVarTime(b batch, weights []byte) batch {
 
 	size := perThread(b.count)
 	factors := m.newBatch((b.count + size - 1) / size)
-	parallel(factors.count, func(i int) {
+	cores.Each(factors.count, func(i int) {
 		from, to := i*size, min((i+1)*size, b.count)
 		power := m.kernel.ProductOfPowersVarTime(m.contiguous(b, from, to), exponents[from:to])
 		factors.put(i, batch{1, []*kernel.Batch{power}}, 0)
@@ -106,7 +107,7 @@ func (f *fixedBase) exp(exponents [][]byte) secretBatch {
 		first[i+1] = first[i] + part.Len()
 	}
 
-	parallel(len(parts), func(i int) {
+	cores.Each(len(parts), func(i int) {
 		if err := f.table.Exp(parts[i], exponents[first[i]:first[i+1]]); err != nil {
 			panic("paillier: " + err.Error()) // callers know the limits of the table
 		}

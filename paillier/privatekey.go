@@ -8,6 +8,8 @@ import (
 	"math/big"
 
 	"filippo.io/bigmod"
+
+	"consilium/internal/base/cores"
 )
 
 // PrivateKey holds the factors of N, which decrypt every ciphertext. Deal turns it into shares of a threshold key. It is never
@@ -141,7 +143,7 @@ func (k *PrivateKey) Decrypt(c *Ciphertexts) (messages []*big.Int, err error) {
 
 	ciphertexts := c.key.modulus.ints(c.values)
 	messages = make([]*big.Int, len(ciphertexts))
-	parallel(len(ciphertexts), func(i int) {
+	cores.Each(len(ciphertexts), func(i int) {
 		u := bigmod.NewNat().Exp(natOf(ciphertexts[i].Bytes(), square), exponent, square).Sub(natOf(unit, square), square)
 		l := bigmod.NewNat().Mod(u, wider).Mul(overN, wider)
 		m := bigmod.NewNat().Mod(l, k.n).Mul(inverse, k.n)

@@ -87,7 +87,7 @@ func (r *Round) sealFor(recipients Set, view uint32) error {
 		boxes = append(boxes, box)
 	}
 
-	parts, err := r.spool(boxes...)
+	parts, err := r.cfg.Spool.store(boxes...)
 	if err != nil {
 		return err
 	}

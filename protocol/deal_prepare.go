@@ -7,6 +7,8 @@ import (
 	"io"
 	"maps"
 	"slices"
+
+	"consilium/internal/base/cores"
 )
 
 // dealing is this hospital's own deal, with the secrets from which the same bytes are derived again after a crash.
@@ -32,11 +34,8 @@ type boxKey struct {
 
 // drawDeal checks the range of the update, and draws the deal's randomness.
 func (r *Round) drawDeal() error {
-	limit := int64(r.cfg.Description.Limit)
-	for i, v := range r.own.update {
-		if v > limit || v < -limit {
-			return fmt.Errorf("value %d of the update is beyond the limit of the round", i)
-		}
+	if i := r.own.update.indexBeyond(int64(r.cfg.Description.Limit)); i >= 0 {
+		return fmt.Errorf("value %d of the update is beyond the limit of the round", i)
 	}
 
 	d := &dealing{update: r.own.update}
@@ -124,7 +123,7 @@ func (r *Round) deriveDeal(d *dealing) error {
 // completeDeal adds the proof and the commitment to the body that the scheme has dealt.
 func (r *Round) completeDeal(d *dealing, body Body) (err error) {
 	d.keys = make([]boxKey, r.t.Parties+1)
-	if d.header, d.body, err = r.announce(body, r.inlineLimit(InlinePublic)); err != nil {
+	if d.header, d.body, err = announce(body, r.cfg.Spool, r.inlineLimit(InlinePublic)); err != nil {
 		return err
 	}
 
@@ -246,14 +245,19 @@ func (r *Round) updateWidth() int {
 }
 
 // encode returns the log records of the deal's secrets, with width bytes for each value of the update.
-func (d *dealing) encode(width int) (records [][]byte) {
-	head := slices.Concat([]byte{secretDealing}, d.seed[:], d.nonce[:])
-	for values := range slices.Chunk(d.update, valuesPerRecord) {
-		record := make([]byte, len(head)+width*len(values))
-		putWords(record[copy(record, head):], values, width)
-		records = append(records, record)
-		head = []byte{secretUpdate}
-	}
+func (d *dealing) encode(width int) [][]byte {
+	records := make([][]byte, ceilDiv(len(d.update), valuesPerRecord))
+	cores.Spans(len(records), cores.Values/valuesPerRecord, func(from, to int) {
+		for i := from; i < to; i++ {
+			head := []byte{secretUpdate}
+			if i == 0 {
+				head = slices.Concat([]byte{secretDealing}, d.seed[:], d.nonce[:])
+			}
+			values := d.update[i*valuesPerRecord : min((i+1)*valuesPerRecord, len(d.update))]
+			records[i] = make([]byte, len(head)+width*len(values))
+			putWords(records[i][copy(records[i], head):], values, width)
+		}
+	})
 	return records
 }
 

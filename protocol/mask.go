@@ -19,6 +19,7 @@ type masking struct {
 	masked    bool                // this hospital's own update is masked, and served if necessary
 	slicing   *slicing            // nil: all hospitals hold all of every update
 	duty      *duty               // the slices that this hospital replicates
+	copies    bool                // see Round.NeedsCopies
 	presum    *presum             // nil unless the round may add before it opens
 }
 
@@ -134,7 +135,11 @@ func (m *masking) post(c choice) error {
 	if err != nil {
 		return fmt.Errorf("mask the update: %w", err)
 	}
-	h, body, err := r.announce(body, r.inlineLimit(InlinePublic))
+	spool := r.cfg.Spool
+	if m.presum.isTransient() {
+		spool = r.cfg.Hold
+	}
+	h, body, err := announce(body, spool, r.inlineLimit(InlinePublic))
 	if err != nil {
 		return err
 	}
@@ -227,6 +232,10 @@ func (m *masking) needsConflict(from Party, p maskedPayload) bool {
 	}
 	return m.attests.holding(e).Len() > m.r.t.Liars
 }
+
+// NeedsCopies reports whether the round has given up adding before the opening. From then on, what is transient (Config.Hold and
+// Want.Transient) must be stored like all other content, before the effects of a step are carried out.
+func (r *Round) NeedsCopies() bool { return r.masking != nil && r.masking.copies }
 
 // agreementOf returns the agreement to which messages of a phase belong.
 func (r *Round) agreementOf(phase Phase) *byzantineAgreement {

@@ -140,8 +140,8 @@ func (s *presum) begin(joined Set) {
 	}
 }
 
-// add does this hospital's work in the current attempt. It also restores the slices that it has posted in any attempt that is or
-// may be decided: a restart loses them, and its attestation has promised them.
+// add does this hospital's work in the current attempt. After a restart it also finds the slices that it has posted in any attempt
+// that is or may be decided, since its attestation has promised them.
 func (s *presum) add(decided *choice) error {
 	for _, a := range s.attempts {
 		_, posted := a.posted[s.m.r.cfg.Self]
@@ -167,6 +167,7 @@ func (s *presum) needsCopies(joined Set) bool {
 func (s *presum) fallBack() {
 	r := s.m.r
 	s.fellBack = true
+	s.m.copies = true
 	s.fellBackAt = r.tick
 	r.changed = true
 }
@@ -227,6 +228,9 @@ func (s *presum) sparesCopies() bool {
 	c := s.m.r.agreement.decided
 	return !s.fellBack || c != nil && c.presummed()
 }
+
+// isTransient reports whether the masked updates serve only to be added. No attestation then promises them, so they need not be durable.
+func (s *presum) isTransient() bool { return s != nil && s.adder != nil && !s.fellBack }
 
 // update returns the masked update of a hospital that joined, or nil if it is not posted yet.
 func (s *presum) update(p Party) *maskedState {

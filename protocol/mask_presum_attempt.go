@@ -113,7 +113,7 @@ func (a *attempt) add() error {
 	r := a.s.m.r
 	m := a.s.m
 	mine := a.slices[r.cfg.Self]
-	if len(mine) == 0 || a.own != nil {
+	if len(mine) == 0 || a.own != nil || a.recoverSums(mine) {
 		return nil
 	}
 
@@ -142,7 +142,7 @@ func (a *attempt) add() error {
 			updates = append(updates, a.s.update(p).slice(i))
 		}
 		first, count := m.slicing.span(i)
-		parts, err := r.spool(a.s.adder.AddMasked(updates, first, count))
+		parts, err := r.cfg.Keep.store(a.s.adder.AddMasked(updates, first, count))
 		if err != nil {
 			return fmt.Errorf("add up slice %d: %w", i, err)
 		}
@@ -153,6 +153,36 @@ func (a *attempt) add() error {
 	a.own = own
 	r.changed = true
 	return r.broadcast(a.slot(stepPresum), posted.encode())
+}
+
+// recoverSums requests the sums that this hospital has posted before a restart, and reports whether it has them all. Config.Keep has
+// stored them. They are also added up again meanwhile, since a restored home lacks them, and releases up to 0.18.0 did not sync them.
+func (a *attempt) recoverSums(mine []int) bool {
+	r := a.s.m.r
+	roots := a.posted[r.cfg.Self].Roots
+	if len(roots) != len(mine) {
+		return false
+	}
+
+	own := map[int]Part{}
+	for at, i := range mine {
+		ref := a.s.m.slicing.sumRef(i, roots[at])
+		content := r.fetch(r.cfg.Self, ref, nil)
+		if content == nil {
+			continue
+		}
+		if found, err := RefOf(content); err == nil && found == ref {
+			own[i] = Part{ref, content}
+		}
+	}
+	if len(own) < len(mine) {
+		return false
+	}
+
+	a.own = own
+	a.withoutUpdate = Set{}
+	r.changed = true
+	return true
 }
 
 // agrees reports whether an adder has added over the same set as this hospital.
@@ -221,7 +251,7 @@ func (a *attempt) fetchSums(p Party) (announced bool) {
 	if state == nil || !posted && len(list) > 0 {
 		return false
 	}
-	if p == a.s.m.r.cfg.Self && a.own == nil && len(list) > 0 { // after a restart, add computes them again
+	if p == a.s.m.r.cfg.Self && a.own == nil && len(list) > 0 { // after a restart, add finds them again
 		return true
 	}
 

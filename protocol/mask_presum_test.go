@@ -123,6 +123,23 @@ func TestMaskedSumOutlivesItsAdders(t *testing.T) {
 	w.finishWithout(NewSet(4, 5))
 }
 
+// An adder restarts after it has posted its sum, and the others no longer serve their masked updates.
+func TestARestartedAdderNeedsOnlyItsOwnSum(t *testing.T) {
+	w := addFirstWorld(t, Set{})
+	w.carryUpTo(func(m Message) bool { return m.Slot == Slot{Phase: Mask, Step: stepPresum} })
+	for _, p := range AllOf(5).Parties() {
+		delete(w.served, w.rounds[1].masking.presum.update(p).payload.Body.Part.Root)
+	}
+
+	w.restart(2, true)
+	require.NoError(t, w.step(2, Ticked{}))
+	w.carryUpTo(isProposal)
+	if !w.rounds[2].hasPosted(Slot{Phase: Mask, Step: stepHoldsSum}) {
+		t.Errorf("it does not attest the masked sum: %+v", w.rounds[2].Status())
+	}
+	w.finishWithout(Set{})
+}
+
 // An adder posts two roots for its slice. Hospitals that got the second cannot attest, and follow the certified roots.
 func TestTwoRootsFromOneAdder(t *testing.T) {
 	for _, deceived := range []Set{NewSet(2), NewSet(1, 2), NewSet(1, 2, 4)} {

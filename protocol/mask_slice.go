@@ -390,6 +390,8 @@ func (m *masking) requestSlices(from Party, state *maskedState, wanted func(slic
 				First: uint32(first),
 				Count: uint32(last + count - first),
 				Each:  uint32(m.slicing.chunk),
+
+				Transient: m.presum.isTransient(),
 			})
 			begin = -1
 		}

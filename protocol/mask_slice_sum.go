@@ -3,6 +3,8 @@ package protocol
 import (
 	"fmt"
 	"slices"
+
+	"consilium/internal/base/cores"
 )
 
 // Slicer is a Scheme whose masked updates can be unmasked and added up slice by slice.
@@ -15,7 +17,7 @@ type Slicer interface {
 }
 
 // AddUp returns the sum of count chunks of all masked updates of a set. Chunk i of the result is the sum of the chunks first+i,
-// and has their length.
+// and has their length. Several goroutines may read the updates, and the result, at once.
 type AddUp func(updates []Source, first, count int) Source
 
 // sliceSums computes the sum of a sliced round after the opening. The first max(2, f+1) hospitals in a slice's order add it up and
@@ -202,7 +204,7 @@ func (s *sliceSums) add(i int, c choice) error {
 	}
 
 	first, count := s.slicing.span(i)
-	parts, err := r.spool(s.addUp(updates, first, count))
+	parts, err := r.cfg.Spool.store(s.addUp(updates, first, count))
 	if err != nil {
 		return fmt.Errorf("add up slice %d: %w", i, err)
 	}
@@ -285,17 +287,20 @@ func (s *sliceSums) unmask(c choice) error {
 func (s *sliceSums) finish(c choice, vector Source) error {
 	r := s.r
 	sum := r.own.deal.sumBuffer(r.cfg.Description.Length)
-	rest := sum
-	buf := make([]byte, 0, s.slicing.chunk)
-	for i := range vector.Chunks() {
-		lanes, err := ReadChunk(vector, i, buf)
-		if err != nil {
-			return fmt.Errorf("read chunk %d of the sum: %w", i, err)
+	size := int(r.cfg.Description.Modulus) / 8 // of a value, in bytes
+	err := cores.TrySpans(vector.Chunks(), ChunksPerCore, func(from, to int) error {
+		buf := make([]byte, 0, s.slicing.chunk)
+		for i := from; i < to; i++ {
+			lanes, err := ReadChunk(vector, i, buf)
+			if err != nil {
+				return fmt.Errorf("read chunk %d of the sum: %w", i, err)
+			}
+			s.slicer.Values(sum[i*s.slicing.chunk/size:][:len(lanes)/size], lanes)
 		}
-		// lanes holds the chunk's values as words of Modulus bits.
-		values := rest[:len(lanes)*8/int(r.cfg.Description.Modulus)]
-		s.slicer.Values(values, lanes)
-		rest = rest[len(values):]
+		return nil
+	})
+	if err != nil {
+		return err
 	}
 
 	return r.postSum(sum, c)

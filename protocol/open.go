@@ -53,7 +53,7 @@ func (r *Round) open() error {
 
 	// An inline opening is pushed to everybody, needed or not, so each hospital gets an nth of the budget for those.
 	inline := min(r.inlineLimit(InlinePublic), max(InlinePublic, maxInlineOpenings/uint64(r.t.Parties)))
-	h, posted, err := r.announce(Body{Public: body.Public, Parts: map[Party]Source{0: body.Parts[0]}}, inline)
+	h, posted, err := announce(Body{Public: body.Public, Parts: map[Party]Source{0: body.Parts[0]}}, r.cfg.Spool, inline)
 	if err != nil {
 		return err
 	}

@@ -34,8 +34,10 @@ type Config struct {
 	// Longest is the maximum size in bytes of a message with inline content; 0 stands for MaxMessage. Content that does not fit is
 	// fetched separately, unless it is within InlinePublic or InlineBox.
 	Longest int
-	// Spool stores the large parts of this hospital's own posts; nil keeps them in memory.
-	Spool Spool
+	// These store the large parts of this hospital's own posts; nil keeps them in memory. A crash may lose those of Spool, which a
+	// restart computes again. Those of Keep must be durable before the next record, as fetched parts are. Those of Hold are transient,
+	// as [Want] describes.
+	Spool, Keep, Hold Spool
 	// AddFirst adds up the masked updates of a sliced round before the opening, so that they need no replicas, and adds again over
 	// the survivors after a dropout. It takes effect only if f = 0 and all hospitals set it.
 	AddFirst bool
@@ -191,6 +193,9 @@ type Want struct {
 	First uint32
 	Count uint32 // number of chunks; 0: the whole part
 	Each  uint32 // bytes of every chunk but the part's last; 0 if all are wanted
+
+	// Transient chunks may be lost in a crash, and dropped when the round ends, unless [Round.NeedsCopies].
+	Transient bool
 }
 
 // Split divides the effects just before the first message of the given phase or a later one, or else before the end of the round,

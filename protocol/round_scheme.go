@@ -6,6 +6,10 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"slices"
+	"sync/atomic"
+
+	"consilium/internal/base/cores"
 )
 
 // Vector is an update in fixed point, or a sum of updates: Description.Length values.
@@ -120,12 +124,25 @@ func (v Vector) checkRange(updates int, limit uint64) *Spoiled {
 	if high > 0 || bound > math.MaxInt64 {
 		return nil
 	}
-	for i, x := range v {
-		if x > int64(bound) || x < -int64(bound) {
-			return &Spoiled{fmt.Sprintf("value %d is beyond what %d updates add up to", i, updates)}
-		}
+	if i := v.indexBeyond(int64(bound)); i >= 0 {
+		return &Spoiled{fmt.Sprintf("value %d is beyond what %d updates add up to", i, updates)}
 	}
 	return nil
+}
+
+// indexBeyond returns the index of the first value whose magnitude exceeds limit, or −1.
+func (v Vector) indexBeyond(limit int64) int {
+	isBeyond := func(x int64) bool { return uint64(x+limit) > 2*uint64(limit) } // one comparison, since values below −limit wrap around
+	var found atomic.Bool
+	cores.Spans(len(v), cores.Values, func(from, to int) {
+		if slices.ContainsFunc(v[from:to], isBeyond) {
+			found.Store(true)
+		}
+	})
+	if !found.Load() {
+		return -1
+	}
+	return slices.IndexFunc(v, isBeyond)
 }
 
 // Inconsistent is the error for openings that contradict each other without showing which is wrong. It aborts the round.

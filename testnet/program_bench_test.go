@@ -73,12 +73,13 @@ func BenchmarkFitMemory(b *testing.B) {
 
 // fitCase is a training on 3,000 random pictures.
 type fitCase struct {
-	program         string
-	scheme          string // empty: the default
-	hospitals, side int
-	batch           int
-	warmUp, steps   int // the first ones start the programs and evaluate the untrained model, and are not measured
-	lines           shapedLines
+	program       string
+	scheme        string // empty: the default
+	hospitals     int
+	side          int // of a picture; 0: the program has no data
+	batch         int
+	warmUp, steps int // the first ones start the programs and evaluate the untrained model, and are not measured
+	lines         shapedLines
 }
 
 const lineSpeed = 1e8 // bit/s
@@ -108,8 +109,11 @@ func (c fitCase) measureNodes(b *testing.B, build, keys string) {
 
 	var watched []stepper
 	for i, m := range members {
-		pid := startIn(b, dir, c.lines.command(i, build, "run", "--quiet", "--serve", "--home", m.Home, "--roster", "roster.toml",
-			"--study", "study.toml", "--exact", "--data", fmt.Sprint("pictures", i)))
+		run := c.lines.command(i, build, "run", "--quiet", "--serve", "--home", m.Home, "--roster", "roster.toml", "--study", "study.toml", "--exact")
+		if c.side > 0 {
+			run.Args = append(run.Args, "--data", fmt.Sprint("pictures", i))
+		}
+		pid := startIn(b, dir, run)
 		watched = append(watched, stepper{node: pid, log: filepath.Join(m.Home, "studies", "*", "history.jsonl"), mark: `"train"`})
 	}
 	c.report(b, watched)
@@ -206,18 +210,22 @@ func (c fitCase) prepare(b *testing.B, dir, build, keys string) []rig.Member {
 		require.NoError(b, err)
 		require.NoError(b, os.WriteFile(filepath.Join(dir, name), content, 0o600))
 	}
-	c.writePictures(b, dir)
 
 	const patientDeadlines = "[deadlines]\ncommit = 3000\ndeal = 3000\nattest = 3000\nview = 500\n" // leave nobody out of a sum
-	study := fmt.Sprintf("name = \"bench\"\ndictionary = \"dictionary.toml\"\nrounds = %d\n%s[program]\nfile = \"program.toml\"\n"+
+	study := fmt.Sprintf("name = \"bench\"\nrounds = %d\n%s[program]\nfile = \"program.toml\"\n"+
 		"batch = %d\n%s\n", c.rounds(), patientDeadlines, c.batch, keys)
 	if c.scheme != "" {
 		study = fmt.Sprintf("scheme = %q\n%s", c.scheme, study)
 	}
+	check := exec.Command(build, "program", "check")
+	if c.side > 0 {
+		c.writePictures(b, dir)
+		study = "dictionary = \"dictionary.toml\"\n" + study
+		check.Args = append(check.Args, "--table", "pictures0", "--dictionary", "dictionary.toml")
+	}
 	require.NoError(b, os.WriteFile(filepath.Join(dir, "study.toml"), []byte(study), 0o600))
 
-	check := exec.Command(build, "program", "check", "--table", "pictures0", "--dictionary", "dictionary.toml", "--",
-		benchmarkPython(), "train.py")
+	check.Args = append(check.Args, "--", benchmarkPython(), "train.py")
 	check.Dir = dir
 	if out, err := check.CombinedOutput(); err != nil {
 		b.Fatalf("program check: %v\n%s", err, out)

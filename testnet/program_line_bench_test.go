@@ -14,11 +14,7 @@ import (
 // direction, beside DistributedDataParallel on the same lines. The lines add no delay, and all four share this machine's processors.
 // It needs root, iproute2 and an otherwise idle machine, and takes the variables of BenchmarkFitStep.
 func BenchmarkFitStepByTheClock(b *testing.B) {
-	builds := filepath.SplitList(os.Getenv("HOSPITAL_NODE"))
-	if len(builds) == 0 || os.Geteuid() != 0 {
-		b.Skip("it needs root, and a build in HOSPITAL_NODE")
-	}
-
+	builds := buildsAsRoot(b)
 	for _, model := range []struct {
 		name       string
 		side       int
@@ -26,7 +22,7 @@ func BenchmarkFitStepByTheClock(b *testing.B) {
 	}{{"perceptron", 14, 16}, {"resnet18", 32, 4}} {
 		b.Run(model.name, func(b *testing.B) {
 			c := fitCase{program: "testdata/step/" + model.name + ".py", hospitals: 4, side: model.side, batch: 64, warmUp: 3}
-			c.lines = shapeLines(b, c.hospitals)
+			c.lines = shapeLines(b, c.hospitals, lineSpeed)
 			for _, rank := range []int{0, 16} {
 				c.steps = 16
 				if rank == 0 {
@@ -41,6 +37,38 @@ func BenchmarkFitStepByTheClock(b *testing.B) {
 			}
 		})
 	}
+}
+
+// BenchmarkIdleStep is BenchmarkFitStepByTheClock for 11 million weights whose gradient costs nothing, as if a GPU computed it at once.
+// What remains is the sum and Adam's step. It has lines of 1 Gbit/s, too.
+func BenchmarkIdleStep(b *testing.B) {
+	builds := buildsAsRoot(b)
+	for _, megabits := range []int{100, 1000} {
+		b.Run(fmt.Sprint("Mbit=", megabits), func(b *testing.B) {
+			// Three steps are a cycle of the log of sums.
+			c := fitCase{program: "testdata/step/idle.py", hospitals: 4, batch: 64, warmUp: 2, steps: 3}
+			if megabits > 100 {
+				c.steps = 6
+			}
+			c.lines = shapeLines(b, c.hospitals, megabits*1e6)
+
+			baseline := c
+			baseline.program = "testdata/step/idle_model.py"
+			b.Run("ddp", func(b *testing.B) { baseline.measureDDP(b, 0) })
+			for _, build := range builds {
+				b.Run(filepath.Base(build), func(b *testing.B) { c.measureNodes(b, build, "") })
+			}
+		})
+	}
+}
+
+// buildsAsRoot returns the builds to compare, and skips a benchmark that has none or cannot shape lines.
+func buildsAsRoot(b *testing.B) []string {
+	builds := filepath.SplitList(os.Getenv("HOSPITAL_NODE"))
+	if len(builds) == 0 || os.Geteuid() != 0 {
+		b.Skip("it needs root, and a build in HOSPITAL_NODE")
+	}
+	return builds
 }
 
 // shapedLines is the prefix of the hospitals' network namespaces. The empty value stands for the loopback interface.
@@ -68,7 +96,7 @@ func (l shapedLines) command(hospital int, args ...string) *exec.Cmd {
 }
 
 // shapeLines connects the hospitals through a bridge in a namespace of its own, so that the machine's network stays as it is.
-func shapeLines(b *testing.B, hospitals int) shapedLines {
+func shapeLines(b *testing.B, hospitals, bitsPerSecond int) shapedLines {
 	run := func(format string, args ...any) {
 		words := strings.Fields(fmt.Sprintf(format, args...))
 		if out, err := exec.Command(words[0], words[1:]...).CombinedOutput(); err != nil {
@@ -81,6 +109,7 @@ func shapeLines(b *testing.B, hospitals int) shapedLines {
 		run("ip -n %s link set lo up", name)
 	}
 
+	burst := 128 * bitsPerSecond / lineSpeed // KiB, which take the line 10 ms
 	lines := shapedLines(fmt.Sprintf("consilium-%d-", os.Getpid()))
 	hub := string(lines) + "hub"
 	addNamespace(hub)
@@ -96,7 +125,7 @@ func shapeLines(b *testing.B, hospitals int) shapedLines {
 		run("ip -n %s link set line up", name)
 
 		for _, end := range [][2]string{{name, "line"}, {hub, port}} { // a queue shapes only what leaves
-			run("tc -n %s qdisc add dev %s root tbf rate %dbit burst 128kb latency 50ms", end[0], end[1], int(lineSpeed))
+			run("tc -n %s qdisc add dev %s root tbf rate %dbit burst %dkb latency 50ms", end[0], end[1], bitsPerSecond, burst)
 		}
 	}
 	return lines

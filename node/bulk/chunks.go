@@ -118,7 +118,7 @@ func (d *download) beginSparse(x store.Index, party protocol.Party) error {
 		}
 	}
 
-	w, err := d.parts.Sparse(d.ref, x)
+	w, err := d.parts.Sparse(d.ref, x, d.transient)
 	if err != nil {
 		d.failed = err
 		return err

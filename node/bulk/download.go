@@ -35,6 +35,8 @@ type download struct {
 	each int  // bytes of every chunk but the last, if only some are wanted; else 0
 	turn *turn
 
+	transient bool // see protocol.Want
+
 	mu     sync.Mutex
 	w      *store.Writer // nil: no index yet
 	asked  []time.Time   // by chunk: when it was last requested; zero: not yet, or without success
@@ -52,6 +54,8 @@ func (x *Exchange) newDownload(want protocol.Want) *download {
 		ref:      want.Ref,
 		some:     span{int(want.First), int(want.Count)},
 		each:     int(want.Each),
+
+		transient: want.Transient,
 	}
 	if !d.sparse() {
 		d.some.count = int(want.Ref.Chunks)

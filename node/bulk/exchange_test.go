@@ -137,7 +137,7 @@ func (x *Exchange) holding(t *testing.T, content protocol.Chunks, ref protocol.R
 // holdingSome stores some chunks of a part at a hospital that wants only these.
 func (x *Exchange) holdingSome(t *testing.T, content protocol.Chunks, ref protocol.Ref, held func(i int) bool) {
 	t.Helper()
-	w, err := x.parts.Sparse(ref, indexOf(content))
+	w, err := x.parts.Sparse(ref, indexOf(content), false)
 	require.NoError(t, err)
 	fill(t, w.Writer, content, held)
 }

@@ -209,6 +209,11 @@ func (n *Node) persist(e protocol.Effects) error {
 	if err := n.announceDeal(e); err != nil {
 		return err
 	}
+	if r := n.session.Round(); r != nil && r.NeedsCopies() {
+		if err := n.parts.Spill(); err != nil {
+			return err
+		}
+	}
 	if len(e.Send) > 0 { // before the log, from which a restart would send an attestation of these slices
 		if err := n.parts.Sync(); err != nil {
 			return err

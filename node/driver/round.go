@@ -308,17 +308,15 @@ func (n *Node) fetch(want protocol.Want) {
 	})
 }
 
-// handleContent passes a download to the round. Small parts exist only in memory, so they are first added to the log.
+// handleContent passes a download to the round.
 func (n *Node) handleContent(ctx context.Context, c content) error {
 	if c.err != nil {
 		return fmt.Errorf("fetch a part: %w", c.err)
 	}
 	if c.part != nil {
 		n.opened = append(n.opened, c.part)
-		if small := c.part.InMemory(); small != nil && n.log != nil {
-			if err := n.log.Keep(small); err != nil {
-				return err
-			}
+		if err := n.logIfSmall(c.part); err != nil {
+			return err
 		}
 	}
 
@@ -424,7 +422,9 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	cfg.Signer = n.hospital.Signer
 	cfg.Sealer = n.newSealer(d)
 	cfg.Random = rand.Reader
-	cfg.Spool = n.spool
+	cfg.Spool = n.forRound(n.parts.Spool)
+	cfg.Keep = n.forRound(n.keep)
+	cfg.Hold = n.forRound(n.parts.Hold)
 	cfg.Background = d.Scheme == protocol.SchemePaillier
 	cfg.Slack = n.slack()
 	cfg.StepOpened = n.step.Charged > 0 && n.stepMark.Opened >= n.step.Charged
@@ -441,12 +441,31 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	return cfg, scheme
 }
 
-// spool writes the large parts of this hospital's posts to disk. They stay open until the round is over.
-func (n *Node) spool(sources []protocol.Source) ([]protocol.Part, error) {
-	parts, err := n.parts.Spool(sources)
+// forRound returns a spool whose parts belong to the round, and stay open until it is over.
+func (n *Node) forRound(spool protocol.Spool) protocol.Spool {
+	return func(sources []protocol.Source) ([]protocol.Part, error) {
+		parts, err := spool(sources)
+		for _, part := range parts {
+			n.opened = append(n.opened, part.Source.(*store.Part))
+			n.partRounds[part.Ref.Root] = n.round
+		}
+		return parts, err
+	}
+}
+
+// keep stores parts of this hospital so that they survive a crash, as fetched ones do.
+func (n *Node) keep(sources []protocol.Source) ([]protocol.Part, error) {
+	parts, err := n.parts.Keep(sources)
 	for _, part := range parts {
-		n.opened = append(n.opened, part.Source.(*store.Part))
-		n.partRounds[part.Ref.Root] = n.round
+		err = errors.Join(err, n.logIfSmall(part.Source.(*store.Part)))
 	}
 	return parts, err
+}
+
+// logIfSmall adds a small part to the log, since the store has it only in memory.
+func (n *Node) logIfSmall(part *store.Part) error {
+	if small := part.InMemory(); small != nil && n.log != nil {
+		return n.log.Keep(small)
+	}
+	return nil
 }

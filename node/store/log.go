@@ -34,8 +34,9 @@ const (
 	maxRecord      = 1 << 30   // an update of 10⁸ values
 	flushThreshold = 256 << 10 // bytes
 	kindMessage    = 1
-	kindSecret     = 2
+	kindOldSecret  = 2 // as releases up to 0.18.0 wrote it, with a checksum of the ciphertext
 	kindPart       = 3
+	kindSecret     = 4
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -218,10 +219,18 @@ func readRecord(from io.Reader) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(frame[4:]) {
+	if recordChecksum(body) != binary.BigEndian.Uint32(frame[4:]) {
 		return nil, errors.New("a checksum does not match")
 	}
 	return body, nil
+}
+
+// recordChecksum returns the checksum of a record's body. That of a secret covers only its kind, since decryption authenticates the rest.
+func recordChecksum(body []byte) uint32 {
+	if body[0] == kindSecret {
+		body = body[:1]
+	}
+	return crc32.Checksum(body, castagnoli)
 }
 
 // readGrowing reads size bytes without trusting the size: memory grows with what is there.
@@ -246,7 +255,7 @@ func (l *Log) decode(body []byte, kept *Kept) error {
 			kept.Records = append(kept.Records, protocol.Record{Message: &m})
 		}
 		return err
-	case kindSecret:
+	case kindSecret, kindOldSecret:
 		// ReadPosts decodes with a Log that has no key.
 		if l.aead == nil {
 			return errors.New("a record holds a secret, which is not allowed in the file of posts")
@@ -288,7 +297,7 @@ func (l *Log) frame(dst []byte, kind byte, fill func([]byte) ([]byte, error)) ([
 		return nil, fmt.Errorf("the record has %d bytes, and at most %d are allowed", len(body), maxRecord)
 	}
 	binary.BigEndian.PutUint32(dst[at:], uint32(len(body)))
-	binary.BigEndian.PutUint32(dst[at+4:], crc32.Checksum(body, castagnoli))
+	binary.BigEndian.PutUint32(dst[at+4:], recordChecksum(body))
 	return dst, nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -124,6 +125,41 @@ func TestTornTailIsCutOff(t *testing.T) {
 		}
 		head := binary.BigEndian.AppendUint64(nil, uint64(len(whole)))
 		require.NoError(t, os.WriteFile(headName(dir, 1), head, 0o600))
+	}
+}
+
+// A secret has no checksum of its content, so decryption has to notice the blocks that never reached the disk.
+func TestASecretWithAHoleIsCutOff(t *testing.T) {
+	dir := filled(t)
+	l, _ := open(t, dir)
+	acknowledged := l.size
+	require.NoError(t, l.Append([]protocol.Record{secret(strings.Repeat("values ", 10)), message("three")}, false))
+	l.Close()
+	whole, err := os.ReadFile(logName(dir, 1))
+	require.NoError(t, err)
+
+	for at := acknowledged; at < acknowledged+100; at += 4 {
+		torn := bytes.Clone(whole)
+		clear(torn[at:][:8])
+		require.NoError(t, os.WriteFile(logName(dir, 1), torn, 0o600))
+		if l, records := open(t, dir); len(records) != 3 || l.size != acknowledged {
+			t.Fatalf("with zeros at byte %d, %d records and %d bytes are kept, want 3 and %d", at, len(records), l.size, acknowledged)
+		}
+	}
+}
+
+func TestASecretOfAnEarlierReleaseIsRead(t *testing.T) {
+	dir := t.TempDir()
+	l, _ := open(t, dir)
+	nonce := make([]byte, l.aead.NonceSize())
+	body := l.aead.Seal(append([]byte{2}, nonce...), nonce, []byte("the update"), nil)
+	frame := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(len(body))), crc32.Checksum(body, castagnoli))
+	require.NoError(t, l.write(append(frame, body...), true))
+	require.NoError(t, l.Append([]protocol.Record{secret("a key")}, true))
+	l.Close()
+
+	if _, records := open(t, dir); len(records) != 2 || string(records[0].Secret) != "the update" || string(records[1].Secret) != "a key" {
+		t.Fatalf("got %+v", records)
 	}
 }
 

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -23,6 +24,7 @@ type Parts struct {
 	dir       string
 	mu        sync.Mutex
 	small     map[protocol.Hash]*Part
+	transient map[protocol.Hash]*Part   // see Hold
 	receiving map[protocol.Hash]*Writer // large parts that are not complete yet
 
 	indexes map[protocol.Hash]Part   // large parts that were open before, without their files
@@ -44,6 +46,7 @@ func OpenParts(dir string) (*Parts, error) {
 	return &Parts{
 		dir:       dir,
 		small:     map[protocol.Hash]*Part{},
+		transient: map[protocol.Hash]*Part{},
 		receiving: map[protocol.Hash]*Writer{},
 		indexes:   map[protocol.Hash]Part{},
 	}, nil
@@ -56,6 +59,27 @@ const leafSize = 4 + 32
 type Index struct {
 	Lengths []uint32
 	Leaves  []protocol.Hash
+}
+
+// indexOf hashes chunks.
+func indexOf(chunks protocol.Chunks) Index {
+	x := Index{Leaves: protocol.Leaves(chunks)}
+	for _, chunk := range chunks {
+		x.Lengths = append(x.Lengths, uint32(len(chunk)))
+	}
+	return x
+}
+
+// size returns the bytes of all chunks.
+func (x Index) size() (size uint64) {
+	for _, length := range x.Lengths {
+		size += uint64(length)
+	}
+	return size
+}
+
+func (x Index) ref() protocol.Ref {
+	return protocol.Ref{Root: protocol.Root(x.Leaves), Chunks: uint32(len(x.Leaves)), Size: x.size()}
 }
 
 // Encode returns the canonical encoding of x, without a count.
@@ -96,8 +120,8 @@ func DecodeIndex(ref protocol.Ref, data []byte) (Index, error) {
 // Part is a stored part. It implements protocol.Source.
 type Part struct {
 	index     Index
-	content   protocol.Chunks // of a small part
-	file      *os.File        // of a large one
+	content   protocol.Chunks // of a small or transient part
+	file      *os.File        // of any other
 	suffix    string          // of the file's name, after the root
 	base      int64           // where its index begins in the file
 	offsets   []int64         // in the file
@@ -111,11 +135,7 @@ func (p *Part) Chunks() int { return len(p.index.Leaves) }
 
 // Is reports whether the part has the size in ref. The caller has compared the roots.
 func (p *Part) Is(ref protocol.Ref) bool {
-	size := uint64(0)
-	for _, length := range p.index.Lengths {
-		size += uint64(length)
-	}
-	return size == ref.Size && p.Chunks() == int(ref.Chunks)
+	return p.index.size() == ref.Size && p.Chunks() == int(ref.Chunks)
 }
 
 // Chunk reads chunk i and checks it against its leaf.
@@ -167,7 +187,7 @@ func (p *Part) Index() Index { return p.index }
 
 // InMemory returns the content of a small part, or nil for a large one.
 func (p *Part) InMemory() protocol.Chunks {
-	if p.file != nil {
+	if p.file != nil || p.index.size() > maxInMemory {
 		return nil
 	}
 	return p.content
@@ -227,10 +247,10 @@ func (s *Parts) Held(root protocol.Hash) (Held, error) {
 // Open opens a part, or returns fs.ErrNotExist.
 func (s *Parts) Open(root protocol.Hash) (*Part, error) {
 	s.mu.Lock()
-	p, ok := s.small[root]
+	p := cmp.Or(s.small[root], s.transient[root])
 	known, opened := s.indexes[root]
 	s.mu.Unlock()
-	if ok {
+	if p != nil {
 		return p, nil
 	}
 
@@ -298,7 +318,7 @@ func readIndex(f *os.File, base int64, root protocol.Hash, size int64) (Index, e
 	return DecodeIndex(ref, data)
 }
 
-// Clear removes all parts except those in keep and those that are being received.
+// Clear removes all parts except those that are being received, and those in keep that are not transient.
 func (s *Parts) Clear(keep map[protocol.Hash]bool) error {
 	kept := map[string]bool{}
 	for root := range keep {
@@ -311,6 +331,7 @@ func (s *Parts) Clear(keep map[protocol.Hash]bool) error {
 	defer s.syncing.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock() // nor a new one be removed
+	clear(s.transient)
 	maps.DeleteFunc(s.small, func(root protocol.Hash, _ *Part) bool { return !keep[root] })
 	maps.DeleteFunc(s.indexes, func(root protocol.Hash, _ Part) bool { return !keep[root] })
 	packs, err := s.clearSparse(keep)

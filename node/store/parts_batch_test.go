@@ -12,7 +12,7 @@ import (
 func TestWriterTakesConsecutiveChunksOnlyIfAllMatch(t *testing.T) {
 	const size = 1000
 	content, ref, x := tenChunks(t, size)
-	w, err := openParts(t, t.TempDir()).Sparse(ref, x)
+	w, err := openParts(t, t.TempDir()).Sparse(ref, x, false)
 	require.NoError(t, err)
 
 	right := slices.Concat(content[1:]...)

@@ -37,47 +37,75 @@ const (
 	regionHead  = 32 + 8 // root and length
 )
 
-// Sparse begins to receive chunks of the part that ref names, or resumes it. x is its index, checked against ref.
-func (s *Parts) Sparse(ref protocol.Ref, x Index) (Sparse, error) {
+// Sparse begins to receive chunks of the part that ref names, or resumes it. x is its index, checked against ref. A new part that is
+// transient stays in memory until [Parts.Spill].
+func (s *Parts) Sparse(ref protocol.Ref, x Index, transient bool) (Sparse, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if w, err := s.resume(ref.Root); !errors.Is(err, fs.ErrNotExist) {
 		return w, err
 	}
 
-	if s.pack == nil {
-		f, err := os.CreateTemp(s.dir, packPattern)
-		if err != nil {
+	w := s.newSparse(ref.Root, newPart(nil, 0, x))
+	w.part.content = make(protocol.Chunks, len(x.Leaves))
+	if !transient {
+		if err := s.moveToPack(w); err != nil {
 			return Sparse{}, fmt.Errorf("store a part: %w", err)
 		}
-		s.pack = &pack{file: f}
 	}
-
-	// The head is written under the lock. A sync of any later region therefore covers it, and readPack can reach that region.
-	w := s.newSparse(s.pack, s.pack.end+regionHead, ref.Root, x)
-	end := w.end() + int64(bitmapSize(len(x.Leaves)))
-	head := binary.BigEndian.AppendUint64(ref.Root[:], uint64(end-w.part.base))
-	if _, err := s.pack.file.WriteAt(appendIndex(head, x), s.pack.end); err != nil {
-		return Sparse{}, fmt.Errorf("store a part: %w", err)
-	}
-	s.pack.end = end
 	s.sparse[ref.Root] = w
 	return w, nil
 }
 
+// moveToPack gives a part that is in memory a region of the pack, and writes its chunks there. The caller holds the lock, so a sync of
+// any later region covers this one's head, and readPack can reach that region.
+func (s *Parts) moveToPack(w Sparse) error {
+	if s.pack == nil {
+		f, err := os.CreateTemp(s.dir, packPattern)
+		if err != nil {
+			return err
+		}
+		s.pack = &pack{file: f}
+	}
+
+	w.moving.Lock()
+	defer w.moving.Unlock()
+	p := w.part
+	p.base = s.pack.end + regionHead
+	p.computeOffsets()
+	end := w.end() + int64(bitmapSize(p.Chunks()))
+	head := binary.BigEndian.AppendUint64(w.ref.Root[:], uint64(end-p.base))
+	if _, err := s.pack.file.WriteAt(appendIndex(head, p.index), s.pack.end); err != nil {
+		return err
+	}
+
+	for i, chunk := range p.content {
+		if chunk == nil {
+			continue
+		}
+		if _, err := s.pack.file.WriteAt(chunk, p.offsets[i]); err != nil {
+			return err
+		}
+		p.checksums[i].Store(checksum(chunk))
+	}
+	s.pack.end = end
+	w.pack = s.pack
+	p.file = s.pack.file
+	p.content = nil
+	return nil
+}
+
 func bitmapSize(chunks int) int { return (chunks + 7) / 8 }
 
-// newSparse returns a part without chunks, whose index begins at base.
-func (s *Parts) newSparse(in *pack, base int64, root protocol.Hash, x Index) Sparse {
-	w := Sparse{&Writer{
+// newSparse returns a part without chunks.
+func (s *Parts) newSparse(root protocol.Hash, p *Part) Sparse {
+	return Sparse{&Writer{
 		parts: s,
-		pack:  in,
-		part:  newPart(in.file, base, x),
-		has:   make([]bool, len(x.Leaves)),
-		left:  len(x.Leaves),
+		ref:   protocol.Ref{Root: root, Chunks: uint32(p.Chunks()), Size: p.index.size()},
+		part:  p,
+		has:   make([]bool, p.Chunks()),
+		left:  p.Chunks(),
 	}}
-	w.ref = protocol.Ref{Root: root, Chunks: uint32(len(x.Leaves)), Size: uint64(w.end() - w.part.start())}
-	return w
 }
 
 // Resume finds the chunks of a part that are here, also from before a restart, or returns fs.ErrNotExist.
@@ -161,7 +189,8 @@ func (s *Parts) readSparse(in *pack, base int64, root protocol.Hash) (Sparse, er
 	if err != nil {
 		return Sparse{}, err
 	}
-	w := s.newSparse(in, base, root, x)
+	w := s.newSparse(root, newPart(in.file, base, x))
+	w.pack = in
 	w.dirty = true // a process that was killed may have left the chunks in the kernel's cache only
 
 	bits := make([]byte, bitmapSize(len(w.has)))
@@ -186,7 +215,8 @@ func (w Sparse) end() int64 {
 	return w.part.start()
 }
 
-// Sync makes the chunks of all sparse parts durable. It does not touch the disk if none has arrived since the last call.
+// Sync makes the chunks of all sparse parts durable, unless they are transient. It does not touch the disk if none has arrived
+// since the last call.
 func (s *Parts) Sync() error {
 	s.syncing.Lock()
 	defer s.syncing.Unlock()
@@ -205,6 +235,9 @@ func (s *Parts) syncPacks() error {
 
 	changed := map[*pack]bool{}
 	for _, w := range parts {
+		if w.pack == nil {
+			continue
+		}
 		if bits := w.takeBitmap(); bits != nil {
 			if _, err := w.pack.file.WriteAt(bits, w.end()); err != nil {
 				return err
@@ -252,6 +285,7 @@ func (s *Parts) clearSparse(keep map[protocol.Hash]bool) (files []string, err er
 		return nil, err
 	}
 
+	maps.DeleteFunc(s.sparse, func(_ protocol.Hash, w Sparse) bool { return w.pack == nil })
 	needed := map[*pack]bool{}
 	for root, w := range s.sparse {
 		needed[w.pack] = needed[w.pack] || keep[root]
@@ -281,6 +315,8 @@ func (w Sparse) ChunkInto(i int, room []byte) ([]byte, error) {
 	if !w.Has(i) {
 		return nil, fmt.Errorf("read chunk %d of part %s: it has not been received", i, w.ref.Root.Short())
 	}
+	w.moving.RLock()
+	defer w.moving.RUnlock()
 	return w.part.ChunkInto(i, room)
 }
 

@@ -54,9 +54,9 @@ func TestSparsePartsSurviveARestart(t *testing.T) {
 	if _, err := s.Resume(ref.Root); !errors.Is(err, fs.ErrNotExist) {
 		t.Fatalf("a part that was never begun: %v", err)
 	}
-	w, err := s.Sparse(ref, x)
+	w, err := s.Sparse(ref, x, false)
 	require.NoError(t, err)
-	again, err := s.Sparse(ref, x)
+	again, err := s.Sparse(ref, x, false)
 	if err != nil || again.Writer != w.Writer {
 		t.Fatalf("two of one part: %v", err)
 	}
@@ -127,7 +127,7 @@ func TestTornSparseParts(t *testing.T) {
 	dir := t.TempDir()
 	s, err := OpenParts(dir)
 	require.NoError(t, err)
-	w, err := s.Sparse(ref, x)
+	w, err := s.Sparse(ref, x, false)
 	require.NoError(t, err)
 	require.NoError(t, w.Write(2, content[2]))
 	require.NoError(t, w.parts.Sync())
@@ -138,7 +138,7 @@ func TestTornSparseParts(t *testing.T) {
 		require.NoError(t, os.WriteFile(name, whole[:length], 0o600))
 		fresh, err := OpenParts(dir)
 		require.NoError(t, err)
-		again, err := fresh.Sparse(ref, x)
+		again, err := fresh.Sparse(ref, x, false)
 		if err != nil {
 			t.Fatalf("of %d bytes: %v", length, err)
 		}
@@ -165,7 +165,7 @@ func TestSlicesOfARoundAreSyncedTogether(t *testing.T) {
 	keep := map[protocol.Hash]bool{}
 	for size := 1; size <= 100; size++ {
 		content, ref, x := tenChunks(t, size)
-		w, err := s.Sparse(ref, x)
+		w, err := s.Sparse(ref, x, false)
 		require.NoError(t, err)
 		require.NoError(t, w.Write(size%10, content[size%10]))
 		contents[ref.Root] = content
@@ -185,7 +185,7 @@ func TestSlicesOfARoundAreSyncedTogether(t *testing.T) {
 	}
 
 	content, ref, x := tenChunks(t, 101)
-	w, err := s.Sparse(ref, x)
+	w, err := s.Sparse(ref, x, false)
 	require.NoError(t, err)
 	require.NoError(t, errors.Join(w.Write(1, content[1]), s.Clear(map[protocol.Hash]bool{ref.Root: true})))
 	if files, _ := filepath.Glob(filepath.Join(dir, "*")); len(files) != 1 || files[0] != w.pack.file.Name() {

@@ -49,11 +49,8 @@ func (s *Parts) PutState(dir string, state State) (protocol.Ref, error) {
 // putLinked serves the content of a file that has the layout of a state file.
 func (s *Parts) putLinked(file, suffix string, state State) (protocol.Ref, error) {
 	chunks := state.chunks()
-	x := Index{Leaves: protocol.Leaves(chunks)}
-	for _, chunk := range chunks {
-		x.Lengths = append(x.Lengths, uint32(len(chunk)))
-	}
-	ref := protocol.Ref{Root: protocol.Root(x.Leaves), Chunks: uint32(len(chunks)), Size: uint64(len(state.Head) + len(state.Body))}
+	x := indexOf(chunks)
+	ref := x.ref()
 
 	link := s.name(ref.Root) + suffix
 	if ref.Size <= maxInMemory {

@@ -110,6 +110,33 @@ func (d *disk) chunksOf(root protocol.Hash) partialSource {
 	return stored
 }
 
+// keep is protocol.Config.Keep.
+func (h *hospital) keep(sources []protocol.Source) ([]protocol.Part, error) {
+	parts, err := protocol.InMemory(sources)
+	for _, part := range parts {
+		h.disk.parts[part.Ref.Root] = part.Source
+	}
+	return parts, err
+}
+
+// hold is protocol.Config.Hold.
+func (h *hospital) hold(sources []protocol.Source) ([]protocol.Part, error) {
+	parts, err := protocol.InMemory(sources)
+	for _, part := range parts {
+		h.transient = withEntry(h.transient, part.Ref.Root, true)
+	}
+	return parts, err
+}
+
+// dropTransient loses what a node would have had in memory only.
+func (h *hospital) dropTransient() {
+	for root := range h.transient {
+		delete(h.serving, root)
+		delete(h.disk.parts, root)
+	}
+	h.transient = nil
+}
+
 // offerChunk returns a chunk for another hospital. It returns nil if this one has none of the wanted length.
 func (h *hospital) offerChunk(want protocol.Want, i int, to *hospital) []byte {
 	withholds := h.withholds(to)

@@ -137,7 +137,7 @@ func TestAddFirstSurvivesDropoutsAtEveryStep(t *testing.T) {
 	}
 }
 
-// One hospital or all restart at every save point, so also after attesting, when the slices that they added up are lost.
+// One hospital or all restart at every save point, and lose the masked updates that they had in memory.
 func TestAddFirstSurvivesRestartsAtEveryStep(t *testing.T) {
 	long.SkipIfShort(t)
 
@@ -151,6 +151,31 @@ func TestAddFirstSurvivesRestartsAtEveryStep(t *testing.T) {
 			opt.CrashAt = map[protocol.Party]int{protocol.Party(1 + seed%4): at}
 			opt.RestartAfter = []int64{50, 900, 2500}[seed%3]
 			if seed >= 4 {
+				opt.Blackout = protocol.AllOf(4)
+			}
+			res := mustComplete(t, opt)
+			if t.Failed() {
+				t.Fatalf("crash %v: %+v", opt.CrashAt, res)
+			}
+		}
+	}
+}
+
+// A wrong adder makes the round fall back to copies, which were in memory until then. One hospital or all restart at every save point.
+func TestCopiesSurviveRestartsAfterAddingFirst(t *testing.T) {
+	long.SkipIfShort(t)
+
+	takes := long.Some(t, 7)
+	for at := 20; at <= savePoints(4)+20; at++ {
+		for seed := range uint64(4) {
+			if !takes() {
+				continue
+			}
+			opt := addFirstOptions(4, seed+uint64(4*at))
+			opt.wrongAdders.Add(protocol.Party(1 + at%4))
+			opt.CrashAt = map[protocol.Party]int{protocol.Party(1 + seed): at}
+			opt.RestartAfter = []int64{50, 900, 2500}[at%3]
+			if seed%2 == 1 {
 				opt.Blackout = protocol.AllOf(4)
 			}
 			res := mustComplete(t, opt)

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"sync"
 
 	"consilium/protocol"
 	"consilium/sharing"
@@ -266,6 +267,8 @@ type maskedUpdate struct {
 	chunk  int // bytes
 }
 
+func (maskedUpdate) IsConcurrent() {}
+
 func (u maskedUpdate) perChunk() int { return u.chunk / u.ring.Size() }
 
 func (u maskedUpdate) Chunks() int { return (len(u.update) + u.perChunk() - 1) / u.perChunk() }
@@ -281,7 +284,17 @@ func (u maskedUpdate) ChunkInto(i int, buf []byte) ([]byte, error) {
 	size := len(values) * u.ring.Size()
 	lanes := slices.Grow(buf[:0], size)[:size]
 	u.ring.Put(lanes, values)
-	var m sharing.Masker
-	m.Add(u.ring, lanes, i*u.chunk, u.masks)
+
+	room := chunkRooms.Get().(*chunkRoom)
+	defer chunkRooms.Put(room)
+	room.masker.Add(u.ring, lanes, i*u.chunk, u.masks)
 	return lanes, nil
 }
+
+// chunkRoom is the scratch space in which one goroutine masks or adds up a chunk.
+type chunkRoom struct {
+	masker sharing.Masker
+	term   []byte
+}
+
+var chunkRooms = sync.Pool{New: func() any { return new(chunkRoom) }}

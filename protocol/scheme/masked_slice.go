@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"consilium/internal/base/cores"
 	"consilium/protocol"
 	"consilium/sharing"
 )
@@ -59,12 +60,23 @@ const checksumSize = 256
 // always shows. Blocks that have changed places, or the same fault in several, cancel only by chance. The weights are public: the
 // checksum detects a faulty machine, and not an adversary.
 func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
+	const span = 4 * protocol.ChunksPerCore // chunks; a checksum is much faster than a hash
+	terms := make([][]byte, (vector.Chunks()+span-1)/span)
+	err := cores.TrySpans(vector.Chunks(), span, func(from, to int) (err error) {
+		terms[from/span], err = s.checksumOfChunks(vector, from, to)
+		return err
+	})
+	return s.AddChecksums(terms), err
+}
+
+// checksumOfChunks returns what some chunks of a vector add to its checksum.
+func (s *Masked) checksumOfChunks(vector protocol.Source, from, to int) ([]byte, error) {
 	var sums [checksumSize / 4]uint64 // by lane; the wide ring uses half of them
 	var unrotated [2 * 64]uint32      // whole blocks of the narrow ring, which run on beyond the last lane instead of wrapping around
 	size := s.ring.Size()
 	buf := make([]byte, 0, s.chunk)
 
-	for i := range vector.Chunks() {
+	for i := from; i < to; i++ {
 		chunk, err := protocol.ReadChunk(vector, i, buf)
 		if err != nil {
 			return nil, err
@@ -144,9 +156,9 @@ type sliceSum struct {
 	masks   []sharing.Mask
 	first   int
 	count   int
-	masker  sharing.Masker
-	buf     []byte
 }
+
+func (*sliceSum) IsConcurrent() {}
 
 func (a *sliceSum) Chunks() int { return a.count }
 
@@ -159,12 +171,12 @@ func (a *sliceSum) ChunkInto(i int, buf []byte) ([]byte, error) {
 
 	at := a.first + i
 	lanes := append(buf[:0], make([]byte, min(a.s.chunk, a.s.length*a.s.ring.Size()-at*a.s.chunk))...)
-	if a.buf == nil {
-		a.buf = make([]byte, 0, a.s.chunk)
-	}
+	room := chunkRooms.Get().(*chunkRoom)
+	defer chunkRooms.Put(room)
+	room.term = slices.Grow(room.term[:0], a.s.chunk)
 
 	for _, update := range a.updates {
-		content, err := protocol.ReadChunk(update, at, a.buf)
+		content, err := protocol.ReadChunk(update, at, room.term)
 		if err != nil {
 			return nil, fmt.Errorf("read a masked update: %w", err)
 		}
@@ -174,6 +186,6 @@ func (a *sliceSum) ChunkInto(i int, buf []byte) ([]byte, error) {
 		a.s.ring.AddTo(lanes, content, false)
 	}
 
-	a.masker.Add(a.s.ring, lanes, at*a.s.chunk, a.masks)
+	room.masker.Add(a.s.ring, lanes, at*a.s.chunk, a.masks)
 	return lanes, nil
 }

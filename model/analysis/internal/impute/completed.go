@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sync"
 
+	"consilium/internal/base/cores"
 	"consilium/model/analysis/internal/engine"
-	"consilium/model/analysis/internal/num"
 	"consilium/model/disclosure"
 	"consilium/model/table"
 )
@@ -63,7 +63,7 @@ func (a ChainedEquations) impute(state engine.State, rows *table.Table) *complet
 	for ; p.steps < FittedModels(state); p.steps++ {
 		e := a.modelAt(state, p.steps)
 		p.last = state[ModelKey(p.steps)]
-		num.Parallel(a.M, func(k int) { e.draw(p, k, p.last[k*e.coefficients():(k+1)*e.coefficients()]) })
+		cores.Each(a.M, func(k int) { e.draw(p, k, p.last[k*e.coefficients():(k+1)*e.coefficients()]) })
 	}
 
 	a.memory.Lock()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"consilium/internal/base/cores"
 	"consilium/model/analysis/internal/cox"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
@@ -169,7 +170,7 @@ func (a ChainedEquations) modelStep(state engine.State, e *ImputationModel) engi
 		Local: func(rows *table.Table) []float64 {
 			p := a.impute(state, rows)
 			parts := make([][]float64, a.M)
-			num.Parallel(a.M, func(k int) { parts[k] = e.add(p, k) })
+			cores.Each(a.M, func(k int) { parts[k] = e.add(p, k) })
 			return slices.Concat(parts...)
 		},
 		Apply: func(state engine.State, sum []float64) (engine.State, error) {
@@ -193,7 +194,7 @@ func (a ChainedEquations) analysisStep(state engine.State) engine.Step {
 	all.Local = func(rows *table.Table) []float64 {
 		p := a.impute(state, rows)
 		parts := make([][]float64, len(steps))
-		num.Parallel(len(parts), func(k int) {
+		cores.Each(len(parts), func(k int) {
 			if steps[k].Len > 0 {
 				parts[k] = steps[k].Local(a.completedTable(state, p, rows, k))
 			}
