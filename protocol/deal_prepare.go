@@ -2,7 +2,6 @@ package protocol
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"maps"
@@ -255,28 +254,10 @@ func (d *dealing) encode(width int) [][]byte {
 			}
 			values := d.update[i*valuesPerRecord : min((i+1)*valuesPerRecord, len(d.update))]
 			records[i] = make([]byte, len(head)+width*len(values))
-			putWords(records[i][copy(records[i], head):], values, width)
+			values.PutWords(records[i][copy(records[i], head):], width)
 		}
 	})
 	return records
-}
-
-// putWords writes values as big-endian words of 4 or 8 bytes.
-func putWords(words []byte, values Vector, width int) {
-	if width == 8 {
-		for i, v := range values {
-			binary.BigEndian.PutUint64(words[8*i:8*i+8], uint64(v))
-		}
-		return
-	}
-
-	for ; len(values) >= 4 && len(words) >= 16; values, words = values[4:], words[16:] { // four at a time, with no bounds checks
-		binary.BigEndian.PutUint64(words, uint64(values[0])<<32|uint64(uint32(values[1])))
-		binary.BigEndian.PutUint64(words[8:], uint64(values[2])<<32|uint64(uint32(values[3])))
-	}
-	for i, v := range values {
-		binary.BigEndian.PutUint32(words[4*i:], uint32(v))
-	}
 }
 
 // restoreUpdate reads the values of one record, and derives the deal again after the last of them. If the log ends earlier, nothing

@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -14,6 +15,24 @@ import (
 
 // Vector is an update in fixed point, or a sum of updates: Description.Length values.
 type Vector []int64
+
+// PutWords writes the values as big-endian words of 4 or 8 bytes.
+func (v Vector) PutWords(words []byte, width int) {
+	if width == 8 {
+		for i, x := range v {
+			binary.BigEndian.PutUint64(words[8*i:8*i+8], uint64(x))
+		}
+		return
+	}
+
+	for ; len(v) >= 4 && len(words) >= 16; v, words = v[4:], words[16:] { // four at a time, with no bounds checks
+		binary.BigEndian.PutUint64(words, uint64(v[0])<<32|uint64(uint32(v[1])))
+		binary.BigEndian.PutUint64(words[8:], uint64(v[2])<<32|uint64(uint32(v[3])))
+	}
+	for i, x := range v {
+		binary.BigEndian.PutUint32(words[4*i:], uint32(x))
+	}
+}
 
 // Seed is one hospital's randomness for one round. A scheme derives all its random choices from it, so that it produces the same
 // bytes after a crash.

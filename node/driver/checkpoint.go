@@ -8,7 +8,9 @@ import (
 	"hash/crc32"
 	"math"
 	"slices"
+	"sync/atomic"
 
+	"consilium/internal/base/cores"
 	"consilium/internal/base/durable"
 	"consilium/node/store"
 	"consilium/protocol"
@@ -158,11 +160,17 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // wordSize returns how many bytes an entry takes for each value of a sum.
 func wordSize(sum protocol.Vector) int {
-	var bits int64
-	for _, x := range sum {
-		bits |= x - math.MinInt32 // from 0 to 2³²−1 if x fits
-	}
-	if bits>>32 != 0 {
+	var isWide atomic.Bool
+	cores.Spans(len(sum), cores.Values, func(from, to int) {
+		var bits int64
+		for _, x := range sum[from:to] {
+			bits |= x - math.MinInt32 // from 0 to 2³²−1 if x fits
+		}
+		if bits>>32 != 0 {
+			isWide.Store(true)
+		}
+	})
+	if isWide.Load() {
 		return 8
 	}
 	return 4
@@ -177,15 +185,7 @@ func encodeEntry(computation int, next position, sum protocol.Vector, size int) 
 	b = binary.BigEndian.AppendUint64(b, uint64(len(sum)))
 
 	words := b[len(b):][:size*len(sum)]
-	if size == 4 {
-		for i, x := range sum {
-			binary.BigEndian.PutUint32(words[4*i:4*i+4], uint32(x))
-		}
-	} else {
-		for i, x := range sum {
-			binary.BigEndian.PutUint64(words[8*i:8*i+8], uint64(x))
-		}
-	}
+	cores.Spans(len(sum), cores.Values, func(from, to int) { sum[from:to].PutWords(words[size*from:], size) })
 	return append(b[:len(b)+len(words)], head...)
 }
 

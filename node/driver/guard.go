@@ -3,6 +3,7 @@ package driver
 import (
 	"slices"
 
+	"consilium/internal/base/panics"
 	"consilium/protocol"
 )
 
@@ -11,6 +12,8 @@ import (
 type Guard interface {
 	// Begin is called before any peer connects, unless the study is over. restored is true in a home that was restored from a backup.
 	Begin(next Attempt, restored bool) error
+	// Foresee may do in advance what Restrict will need for a large state, such as hashing its model.
+	Foresee(state []byte)
 	// Restrict returns the rule for a round that begins.
 	Restrict(Attempt) (Rule, error)
 	// Pay is called before this hospital deals its update in a step with [Terms.Charged]. It may be called again for that step.
@@ -37,6 +40,22 @@ func (n *Node) beginGuard() error {
 		return nil
 	}
 	return n.cfg.Guard.Begin(n.attempt(), n.restored)
+}
+
+// foresee calls Guard.Foresee in the background. The caller waits for it before the guard is used again.
+func (n *Node) foresee(state []byte) (wait func() error) {
+	if n.cfg.Guard == nil || len(state) <= minLoggedState {
+		return func() error { return nil }
+	}
+
+	done := make(chan error, 1)
+	go func() {
+		done <- panics.Catch(func() error {
+			n.cfg.Guard.Foresee(state)
+			return nil
+		})
+	}()
+	return func() error { return <-done }
 }
 
 // loadRule asks the guard for the rule of the running round.

@@ -15,6 +15,7 @@ import (
 type requiring protocol.Party
 
 func (requiring) Begin(Attempt, bool) error          { return nil }
+func (requiring) Foresee([]byte)                     {}
 func (requiring) Pay(Attempt) error                  { return nil }
 func (requiring) Record(Attempt, protocol.Set) error { return nil }
 func (requiring) Tick(protocol.Phase) (bool, error)  { return false, nil }

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -65,8 +66,11 @@ func (n *Node) conclude(o protocol.Outcome) error {
 	if err := n.freeStep(next); err != nil {
 		return err
 	}
+
+	awaitGuard := n.foresee(next.state)
 	next, changes := n.logOrCheckpoint(next, o.Sum)
-	return n.turnTo(next, changes, posts)
+	err = n.turnTo(next, changes, posts)
+	return cmp.Or(awaitGuard(), err)
 }
 
 // apply returns the position after a round, or a *node.AbortedError, identically at every hospital.

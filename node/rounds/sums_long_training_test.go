@@ -55,7 +55,12 @@ func TestASumAmidALongTrainingBarsOtherSets(t *testing.T) {
 			"after a restore":      open(restoreElsewhere(t, k.Homes[0])),
 		} {
 			for round, want := range map[int][2]bool{10: {true, false}, 30: {false, true}, 50: {true, false}, 60: {true, true}} {
-				rule, err := g.Restrict(attempt(round))
+				a := attempt(round)
+				g.Foresee(attempt(30).State) // as before a state transfer, which leads to another state
+				if round == 10 {
+					g.Foresee(a.State)
+				}
+				rule, err := g.Restrict(a)
 				require.NoError(t, err)
 				if got := [2]bool{rule.Admits(all), rule.Admits(three)}; got != want {
 					t.Errorf("%s, model %d admits four and three hospitals: %v, want %v", when, round, got, want)

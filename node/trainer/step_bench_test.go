@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"slices"
+	"sync"
 	"testing"
 	"time"
 
@@ -15,8 +16,8 @@ import (
 )
 
 // BenchmarkStages times the stages of a step that a node takes one after another, for 11 million weights under Adam and scheme masked:
-// it encodes its gradient, masks, hashes, adds and unmasks it, takes the joint step, and hashes the state. Four hospitals take turns, so
-// that each has all cores, and only the first is timed. There is no program, network or disk. Compare -cpu 1,2.
+// it encodes its gradient, masks, hashes, adds and unmasks it, takes the joint step, and hashes the state and its model. Four hospitals take
+// turns, so that each has all cores, and only the first is timed. There is no program, network or disk. Compare -cpu 1,2.
 func BenchmarkStages(b *testing.B) {
 	bundle := &Bundle{Method: "fit"}
 	for i := range 11 {
@@ -58,7 +59,12 @@ func BenchmarkStages(b *testing.B) {
 		sum := maskedSum(b, updates, plan.Limit(), func(p protocol.Party, work func()) { timed("sum", p, work) })
 		timed("step", 1, func() { encoded, err = plan.Apply(encoded, sum) })
 		require.NoError(b, err)
-		timed("hash", 1, func() { protocol.Leaves(slices.Collect(slices.Chunk(encoded, protocol.ChunkSize))) })
+		timed("hash", 1, func() { // as in a node, the model is named while the state is saved
+			var naming sync.WaitGroup
+			naming.Go(func() { plan.Aggregate(encoded) })
+			protocol.Leaves(slices.Collect(slices.Chunk(encoded, protocol.ChunkSize)))
+			naming.Wait()
+		})
 	}
 
 	for range 2 { // until the heap has all its memory
