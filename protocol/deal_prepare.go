@@ -83,7 +83,7 @@ func (r *Round) prepareDeal() error {
 // forgetUpdate erases the update once it is no longer needed, and keeps its memory for the sum. Erasure is best effort, as in
 // Round.forget.
 func (d *dealing) forgetUpdate() {
-	clear(d.update)
+	cores.Spans(len(d.update), cores.Values, func(from, to int) { clear(d.update[from:to]) })
 	if d.update != nil {
 		d.spare = d.update
 	}

@@ -273,7 +273,7 @@ func (d *download) claim(held []bool) span {
 
 	begin := 0
 	if d.isLarge() {
-		begin = rand.IntN(total)
+		begin = rand.IntN(total) / spanLength * spanLength // so that no short spans remain between full ones
 	}
 
 	// Search cyclically from begin for the first free chunk, and extend the span over the free chunks that follow it.

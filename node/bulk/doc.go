@@ -3,7 +3,7 @@
 // own and never requested again, even after a broken connection or a restart.
 //
 // Content above 200 KiB is a part, with chunks of 64 KiB; smaller content travels inside its message and stays in the round's log.
-// A part is written to disk once and served from there, and one that is larger than its scheme allows is refused.
+// A part is written to disk once and served from there, unless it is transient. One that is larger than its scheme allows is refused.
 //
 // A part of 4 MiB or more comes from up to four peers at once in no fixed order, so that peers have different chunks to trade. Four
 // downloads run at a time, and one gives up its slot when it receives fewer than 8 chunks per second, so a stalling peer cannot

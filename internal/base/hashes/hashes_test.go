@@ -26,7 +26,7 @@ func TestSumsAreThoseOfTheStandardLibrary(t *testing.T) {
 	}
 
 	for _, length := range lengths {
-		for _, count := range []int{0, 1, 7, 8, 11, Lanes} {
+		for _, count := range []int{0, 1, 3, 8, 11, Lanes} {
 			messages := randomMessages(count, length)
 			for _, size := range []int{0, 25, 64, 65} {
 				prefix := randomMessages(1, size)[0]

@@ -11,15 +11,20 @@ import (
 	"golang.org/x/sys/cpu"
 )
 
-const (
-	block = sha256.BlockSize
-	// minMessages is the least that fill enough lanes to keep up with a processor's own SHA instructions.
-	minMessages = Lanes / 2
-)
+const block = sha256.BlockSize
+
+// minMessages returns from how many messages the lanes are faster. Processors with IFMA also have SHA instructions, which crypto/sha256
+// uses, and the earlier ones with AVX-512 have neither.
+func minMessages() int {
+	if cpu.X86.HasAVX512IFMA {
+		return Lanes / 2
+	}
+	return 3
+}
 
 // sumInLanes is Sum256 with AVX-512. It returns false if the processor lacks that, or if the messages are too few or too short.
 func sumInLanes(sums *[Lanes][sha256.Size]byte, prefix []byte, messages [][]byte) bool {
-	if !cpu.X86.HasAVX512F || !cpu.X86.HasAVX512BW || len(messages) < minMessages || len(prefix) > block || len(messages[0]) < block {
+	if !cpu.X86.HasAVX512F || !cpu.X86.HasAVX512BW || len(messages) < minMessages() || len(prefix) > block || len(messages[0]) < block {
 		return false
 	}
 

@@ -82,7 +82,7 @@ func (s Sum) Sent() int64 {
 		modulus := scheme.Modulus(s.Scheme, t, s.Limit)
 		sliced, _ := scheme.Sliced(t, s.Length, modulus)
 		vectors := scheme.Vectors(t, sliced)
-		if sliced && t.Liars == 0 { // the slices then need no spare copies
+		if s.addsFirst() {
 			vectors = 2 * peers / float64(t.Parties)
 		}
 		return int64(vectors * float64(s.Length) * float64(modulus/8))
@@ -90,6 +90,15 @@ func (s Sum) Sent() int64 {
 		return int64(peers*float64(s.DealSize())) + int64(scheme.HolderThreshold(t)-1)*int64(s.paillierSize())
 	}
 	return int64(8 * peers * float64(s.Length))
+}
+
+// addsFirst reports whether masked updates are added in slices before the opening, and so need no spare copies.
+func (s Sum) addsFirst() bool {
+	if s.Scheme != protocol.SchemeMasked || s.Thresholds.Liars > 0 {
+		return false
+	}
+	sliced, _ := scheme.Sliced(s.Thresholds, s.Length, scheme.Modulus(s.Scheme, s.Thresholds, s.Limit))
+	return sliced
 }
 
 // Memory estimates a node's peak memory in bytes under scheme paillier.

@@ -26,9 +26,14 @@ const (
 	writtenPerRound = 100e3 // bytes of small messages and of the status
 )
 
-// Written estimates the bytes that a round writes to disk, given those that it sends and the length of its update.
-func Written(sent float64, length uint64) float64 {
-	return writtenPerSent*sent + writtenPerWord*float64(length) + writtenPerRound
+// Written estimates the bytes that a round writes to disk, given those that it sends and the length of its update. A round that adds
+// before it opens keeps only the update and the masked sum.
+func Written(sent float64, length uint64, addsFirst bool) float64 {
+	kept := writtenPerSent * sent
+	if addsFirst {
+		kept = 2 * 4 * float64(length)
+	}
+	return kept + writtenPerWord*float64(length) + writtenPerRound
 }
 
 // OfTraining estimates the cost of a plan over so many examples of all hospitals, including the short rounds of its evaluations.
@@ -42,7 +47,7 @@ func OfTraining(plan *trainer.Plan, scheme string, hybrid bool, t protocol.Thres
 		sent := float64(sum.Sent()) + BytesPerPeer*float64(t.Parties-1)
 		cost.Seconds += float64(rounds) * (RoundDelay + sum.Seconds() + sent/usualBandwidth)
 		cost.Sent += int64(float64(rounds) * sent)
-		cost.Written += int64(float64(rounds) * Written(sent, sum.Length))
+		cost.Written += int64(float64(rounds) * Written(sent, sum.Length, sum.addsFirst()))
 	}
 	add(plan.RoundsFor(examples))
 

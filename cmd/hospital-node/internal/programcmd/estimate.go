@@ -146,7 +146,7 @@ func (f *estimateFlags) costOf(plan *trainer.Plan, computing float64) trainingCo
 		settings += fmt.Sprint(", rank = ", plan.Rank)
 	}
 	rounds := float64(plan.Rounds)
-	written := footprint.Written(sent, length)
+	written := footprint.Written(sent, length, perWord == inSlices)
 	return trainingCost{settings, rounds * seconds, int64(rounds * sent), int64(rounds * written)}
 }
 
