@@ -16,7 +16,7 @@ type Slicer interface {
 	Values(into Vector, lanes []byte)
 }
 
-// AddUp returns the sum of count chunks of all masked updates of a set. Chunk i of the result is the sum of the chunks first+i,
+// AddUp returns the sum of count chunks of all masked updates of a set, at least one. Chunk i of the result is the sum of the chunks first+i,
 // and has their length. Several goroutines may read the updates, and the result, at once.
 type AddUp func(updates []Source, first, count int) Source
 

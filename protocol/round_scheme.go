@@ -8,7 +8,6 @@ import (
 	"math"
 	"math/bits"
 	"slices"
-	"sync/atomic"
 
 	"consilium/internal/base/cores"
 )
@@ -151,17 +150,18 @@ func (v Vector) checkRange(updates int, limit uint64) *Spoiled {
 
 // indexBeyond returns the index of the first value whose magnitude exceeds limit, or −1.
 func (v Vector) indexBeyond(limit int64) int {
-	isBeyond := func(x int64) bool { return uint64(x+limit) > 2*uint64(limit) } // one comparison, since values below −limit wrap around
-	var found atomic.Bool
+	found := make([]int, ceilDiv(len(v), cores.Values)) // by span
 	cores.Spans(len(v), cores.Values, func(from, to int) {
-		if slices.ContainsFunc(v[from:to], isBeyond) {
-			found.Store(true)
-		}
+		// One comparison suffices, since values below −limit wrap around.
+		found[from/cores.Values] = slices.IndexFunc(v[from:to], func(x int64) bool { return uint64(x+limit) > 2*uint64(limit) })
 	})
-	if !found.Load() {
-		return -1
+
+	for span, i := range found {
+		if i >= 0 {
+			return span*cores.Values + i
+		}
 	}
-	return slices.IndexFunc(v, isBeyond)
+	return -1
 }
 
 // Inconsistent is the error for openings that contradict each other without showing which is wrong. It aborts the round.

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
-	"sync"
 
 	"consilium/protocol"
 	"consilium/sharing"
@@ -284,17 +283,7 @@ func (u maskedUpdate) ChunkInto(i int, buf []byte) ([]byte, error) {
 	size := len(values) * u.ring.Size()
 	lanes := slices.Grow(buf[:0], size)[:size]
 	u.ring.Put(lanes, values)
-
-	room := chunkRooms.Get().(*chunkRoom)
-	defer chunkRooms.Put(room)
-	room.masker.Add(u.ring, lanes, i*u.chunk, u.masks)
+	var m sharing.Masker
+	m.Add(u.ring, lanes, i*u.chunk, u.masks)
 	return lanes, nil
 }
-
-// chunkRoom is the scratch space in which one goroutine masks or adds up a chunk.
-type chunkRoom struct {
-	masker sharing.Masker
-	term   []byte
-}
-
-var chunkRooms = sync.Pool{New: func() any { return new(chunkRoom) }}

@@ -170,22 +170,37 @@ func (a *sliceSum) ChunkInto(i int, buf []byte) ([]byte, error) {
 	}
 
 	at := a.first + i
-	lanes := append(buf[:0], make([]byte, min(a.s.chunk, a.s.length*a.s.ring.Size()-at*a.s.chunk))...)
-	room := chunkRooms.Get().(*chunkRoom)
-	defer chunkRooms.Put(room)
-	room.term = slices.Grow(room.term[:0], a.s.chunk)
+	lanes, err := a.term(0, at, buf)
+	if err != nil {
+		return nil, err
+	}
+	lanes = append(buf[:0], lanes...) // a source in memory returns its own bytes
 
-	for _, update := range a.updates {
-		content, err := protocol.ReadChunk(update, at, room.term)
+	var room []byte
+	for update := 1; update < len(a.updates); update++ {
+		room = slices.Grow(room, len(lanes))
+		term, err := a.term(update, at, room)
 		if err != nil {
-			return nil, fmt.Errorf("read a masked update: %w", err)
+			return nil, err
 		}
-		if len(content) != len(lanes) {
-			return nil, fmt.Errorf("chunk %d of a masked update has %d bytes, not %d", at, len(content), len(lanes))
-		}
-		a.s.ring.AddTo(lanes, content, false)
+		a.s.ring.AddTo(lanes, term, false)
 	}
 
-	room.masker.Add(a.s.ring, lanes, at*a.s.chunk, a.masks)
+	if len(a.masks) > 0 {
+		var m sharing.Masker
+		m.Add(a.s.ring, lanes, at*a.s.chunk, a.masks)
+	}
 	return lanes, nil
+}
+
+// term reads a chunk of one masked update, and checks its length.
+func (a *sliceSum) term(update, chunk int, buf []byte) ([]byte, error) {
+	content, err := protocol.ReadChunk(a.updates[update], chunk, buf)
+	if err != nil {
+		return nil, fmt.Errorf("read a masked update: %w", err)
+	}
+	if want := min(a.s.chunk, a.s.length*a.s.ring.Size()-chunk*a.s.chunk); len(content) != want {
+		return nil, fmt.Errorf("chunk %d of a masked update has %d bytes, not %d", chunk, len(content), want)
+	}
+	return content, nil
 }
