@@ -45,11 +45,8 @@ func BenchmarkIdleStep(b *testing.B) {
 	builds := buildsAsRoot(b)
 	for _, megabits := range []int{100, 1000} {
 		b.Run(fmt.Sprint("Mbit=", megabits), func(b *testing.B) {
-			// Three steps are a cycle of the log of sums.
-			c := fitCase{program: "testdata/step/idle.py", hospitals: 4, batch: 64, warmUp: 2, steps: 3}
-			if megabits > 100 {
-				c.steps = 6
-			}
+			// Five steps are a cycle of the log of sums.
+			c := fitCase{program: "testdata/step/idle.py", hospitals: 4, batch: 64, warmUp: 2, steps: 5}
 			c.lines = shapeLines(b, c.hospitals, megabits*1e6)
 
 			baseline := c
