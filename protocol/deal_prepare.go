@@ -2,11 +2,12 @@ package protocol
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
+
+	"consilium/internal/base/cores"
 )
 
 // dealing is this hospital's own deal, with the secrets from which the same bytes are derived again after a crash.
@@ -32,11 +33,8 @@ type boxKey struct {
 
 // drawDeal checks the range of the update, and draws the deal's randomness.
 func (r *Round) drawDeal() error {
-	limit := int64(r.cfg.Description.Limit)
-	for i, v := range r.own.update {
-		if v > limit || v < -limit {
-			return fmt.Errorf("value %d of the update is beyond the limit of the round", i)
-		}
+	if i := r.own.update.indexBeyond(int64(r.cfg.Description.Limit)); i >= 0 {
+		return fmt.Errorf("value %d of the update is beyond the limit of the round", i)
 	}
 
 	d := &dealing{update: r.own.update}
@@ -85,7 +83,7 @@ func (r *Round) prepareDeal() error {
 // forgetUpdate erases the update once it is no longer needed, and keeps its memory for the sum. Erasure is best effort, as in
 // Round.forget.
 func (d *dealing) forgetUpdate() {
-	clear(d.update)
+	cores.Spans(len(d.update), cores.Values, func(from, to int) { clear(d.update[from:to]) })
 	if d.update != nil {
 		d.spare = d.update
 	}
@@ -124,7 +122,7 @@ func (r *Round) deriveDeal(d *dealing) error {
 // completeDeal adds the proof and the commitment to the body that the scheme has dealt.
 func (r *Round) completeDeal(d *dealing, body Body) (err error) {
 	d.keys = make([]boxKey, r.t.Parties+1)
-	if d.header, d.body, err = r.announce(body, r.inlineLimit(InlinePublic)); err != nil {
+	if d.header, d.body, err = announce(body, r.cfg.Spool, r.inlineLimit(InlinePublic)); err != nil {
 		return err
 	}
 
@@ -246,33 +244,20 @@ func (r *Round) updateWidth() int {
 }
 
 // encode returns the log records of the deal's secrets, with width bytes for each value of the update.
-func (d *dealing) encode(width int) (records [][]byte) {
-	head := slices.Concat([]byte{secretDealing}, d.seed[:], d.nonce[:])
-	for values := range slices.Chunk(d.update, valuesPerRecord) {
-		record := make([]byte, len(head)+width*len(values))
-		putWords(record[copy(record, head):], values, width)
-		records = append(records, record)
-		head = []byte{secretUpdate}
-	}
-	return records
-}
-
-// putWords writes values as big-endian words of 4 or 8 bytes.
-func putWords(words []byte, values Vector, width int) {
-	if width == 8 {
-		for i, v := range values {
-			binary.BigEndian.PutUint64(words[8*i:8*i+8], uint64(v))
+func (d *dealing) encode(width int) [][]byte {
+	records := make([][]byte, ceilDiv(len(d.update), valuesPerRecord))
+	cores.Spans(len(records), cores.Values/valuesPerRecord, func(from, to int) {
+		for i := from; i < to; i++ {
+			head := []byte{secretUpdate}
+			if i == 0 {
+				head = slices.Concat([]byte{secretDealing}, d.seed[:], d.nonce[:])
+			}
+			values := d.update[i*valuesPerRecord : min((i+1)*valuesPerRecord, len(d.update))]
+			records[i] = make([]byte, len(head)+width*len(values))
+			values.PutWords(records[i][copy(records[i], head):], width)
 		}
-		return
-	}
-
-	for ; len(values) >= 4 && len(words) >= 16; values, words = values[4:], words[16:] { // four at a time, with no bounds checks
-		binary.BigEndian.PutUint64(words, uint64(values[0])<<32|uint64(uint32(values[1])))
-		binary.BigEndian.PutUint64(words[8:], uint64(values[2])<<32|uint64(uint32(values[3])))
-	}
-	for i, v := range values {
-		binary.BigEndian.PutUint32(words[4*i:], uint32(v))
-	}
+	})
+	return records
 }
 
 // restoreUpdate reads the values of one record, and derives the deal again after the last of them. If the log ends earlier, nothing

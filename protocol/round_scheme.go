@@ -2,14 +2,36 @@ package protocol
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
 	"math/bits"
+	"slices"
+
+	"consilium/internal/base/cores"
 )
 
 // Vector is an update in fixed point, or a sum of updates: Description.Length values.
 type Vector []int64
+
+// PutWords writes the values as big-endian words of 4 or 8 bytes.
+func (v Vector) PutWords(words []byte, width int) {
+	if width == 8 {
+		for i, x := range v {
+			binary.BigEndian.PutUint64(words[8*i:8*i+8], uint64(x))
+		}
+		return
+	}
+
+	for ; len(v) >= 4 && len(words) >= 16; v, words = v[4:], words[16:] { // four at a time, with no bounds checks
+		binary.BigEndian.PutUint64(words, uint64(v[0])<<32|uint64(uint32(v[1])))
+		binary.BigEndian.PutUint64(words[8:], uint64(v[2])<<32|uint64(uint32(v[3])))
+	}
+	for i, x := range v {
+		binary.BigEndian.PutUint32(words[4*i:], uint32(x))
+	}
+}
 
 // Seed is one hospital's randomness for one round. A scheme derives all its random choices from it, so that it produces the same
 // bytes after a crash.
@@ -120,12 +142,26 @@ func (v Vector) checkRange(updates int, limit uint64) *Spoiled {
 	if high > 0 || bound > math.MaxInt64 {
 		return nil
 	}
-	for i, x := range v {
-		if x > int64(bound) || x < -int64(bound) {
-			return &Spoiled{fmt.Sprintf("value %d is beyond what %d updates add up to", i, updates)}
-		}
+	if i := v.indexBeyond(int64(bound)); i >= 0 {
+		return &Spoiled{fmt.Sprintf("value %d is beyond what %d updates add up to", i, updates)}
 	}
 	return nil
+}
+
+// indexBeyond returns the index of the first value whose magnitude exceeds limit, or −1.
+func (v Vector) indexBeyond(limit int64) int {
+	found := make([]int, ceilDiv(len(v), cores.Values)) // by span
+	cores.Spans(len(v), cores.Values, func(from, to int) {
+		// One comparison suffices, since values below −limit wrap around.
+		found[from/cores.Values] = slices.IndexFunc(v[from:to], func(x int64) bool { return uint64(x+limit) > 2*uint64(limit) })
+	})
+
+	for span, i := range found {
+		if i >= 0 {
+			return span*cores.Values + i
+		}
+	}
+	return -1
 }
 
 // Inconsistent is the error for openings that contradict each other without showing which is wrong. It aborts the round.

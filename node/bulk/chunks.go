@@ -118,7 +118,7 @@ func (d *download) beginSparse(x store.Index, party protocol.Party) error {
 		}
 	}
 
-	w, err := d.parts.Sparse(d.ref, x)
+	w, err := d.parts.Sparse(d.ref, x, d.transient)
 	if err != nil {
 		d.failed = err
 		return err
@@ -273,7 +273,7 @@ func (d *download) claim(held []bool) span {
 
 	begin := 0
 	if d.isLarge() {
-		begin = rand.IntN(total)
+		begin = rand.IntN(total) / spanLength * spanLength // so that no short spans remain between full ones
 	}
 
 	// Search cyclically from begin for the first free chunk, and extend the span over the free chunks that follow it.

@@ -266,6 +266,8 @@ type maskedUpdate struct {
 	chunk  int // bytes
 }
 
+func (maskedUpdate) IsConcurrent() {}
+
 func (u maskedUpdate) perChunk() int { return u.chunk / u.ring.Size() }
 
 func (u maskedUpdate) Chunks() int { return (len(u.update) + u.perChunk() - 1) / u.perChunk() }

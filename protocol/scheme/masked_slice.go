@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"consilium/internal/base/cores"
 	"consilium/protocol"
 	"consilium/sharing"
 )
@@ -59,12 +60,23 @@ const checksumSize = 256
 // always shows. Blocks that have changed places, or the same fault in several, cancel only by chance. The weights are public: the
 // checksum detects a faulty machine, and not an adversary.
 func (s *Masked) Checksum(vector protocol.Source) ([]byte, error) {
+	const span = 4 * protocol.ChunksPerCore // chunks; a checksum is much faster than a hash
+	terms := make([][]byte, (vector.Chunks()+span-1)/span)
+	err := cores.TrySpans(vector.Chunks(), span, func(from, to int) (err error) {
+		terms[from/span], err = s.checksumOfChunks(vector, from, to)
+		return err
+	})
+	return s.AddChecksums(terms), err
+}
+
+// checksumOfChunks returns what some chunks of a vector add to its checksum.
+func (s *Masked) checksumOfChunks(vector protocol.Source, from, to int) ([]byte, error) {
 	var sums [checksumSize / 4]uint64 // by lane; the wide ring uses half of them
 	var unrotated [2 * 64]uint32      // whole blocks of the narrow ring, which run on beyond the last lane instead of wrapping around
 	size := s.ring.Size()
 	buf := make([]byte, 0, s.chunk)
 
-	for i := range vector.Chunks() {
+	for i := from; i < to; i++ {
 		chunk, err := protocol.ReadChunk(vector, i, buf)
 		if err != nil {
 			return nil, err
@@ -144,9 +156,9 @@ type sliceSum struct {
 	masks   []sharing.Mask
 	first   int
 	count   int
-	masker  sharing.Masker
-	buf     []byte
 }
+
+func (*sliceSum) IsConcurrent() {}
 
 func (a *sliceSum) Chunks() int { return a.count }
 
@@ -158,22 +170,37 @@ func (a *sliceSum) ChunkInto(i int, buf []byte) ([]byte, error) {
 	}
 
 	at := a.first + i
-	lanes := append(buf[:0], make([]byte, min(a.s.chunk, a.s.length*a.s.ring.Size()-at*a.s.chunk))...)
-	if a.buf == nil {
-		a.buf = make([]byte, 0, a.s.chunk)
+	lanes, err := a.term(0, at, buf)
+	if err != nil {
+		return nil, err
 	}
+	lanes = append(buf[:0], lanes...) // a source in memory returns its own bytes
 
-	for _, update := range a.updates {
-		content, err := protocol.ReadChunk(update, at, a.buf)
+	var room []byte
+	for update := 1; update < len(a.updates); update++ {
+		room = slices.Grow(room, len(lanes))
+		term, err := a.term(update, at, room)
 		if err != nil {
-			return nil, fmt.Errorf("read a masked update: %w", err)
+			return nil, err
 		}
-		if len(content) != len(lanes) {
-			return nil, fmt.Errorf("chunk %d of a masked update has %d bytes, not %d", at, len(content), len(lanes))
-		}
-		a.s.ring.AddTo(lanes, content, false)
+		a.s.ring.AddTo(lanes, term, false)
 	}
 
-	a.masker.Add(a.s.ring, lanes, at*a.s.chunk, a.masks)
+	if len(a.masks) > 0 {
+		var m sharing.Masker
+		m.Add(a.s.ring, lanes, at*a.s.chunk, a.masks)
+	}
 	return lanes, nil
+}
+
+// term reads a chunk of one masked update, and checks its length.
+func (a *sliceSum) term(update, chunk int, buf []byte) ([]byte, error) {
+	content, err := protocol.ReadChunk(a.updates[update], chunk, buf)
+	if err != nil {
+		return nil, fmt.Errorf("read a masked update: %w", err)
+	}
+	if want := min(a.s.chunk, a.s.length*a.s.ring.Size()-chunk*a.s.chunk); len(content) != want {
+		return nil, fmt.Errorf("chunk %d of a masked update has %d bytes, not %d", chunk, len(content), want)
+	}
+	return content, nil
 }
