@@ -30,7 +30,11 @@ func Audit(ctx context.Context, b *Bundle, s Start, hospitals ...Config) error {
 
 	var faults []Finding
 	if b.isCustom { // otherwise the library prepares the rows, and knows that its loss is a mean
-		faults = auditHospitals(ctx, b, s, hospitals)
+		var testSets []*int
+		faults, testSets = auditHospitals(ctx, b, s, hospitals)
+		for i := 1; i < len(hospitals); i++ {
+			b.testSets[hospitals[i].Hospital] = testSets[i]
+		}
 	}
 
 	// If consilium.fit is known to take its examples from the table, they can be the same only if the tables are.
@@ -54,8 +58,8 @@ func RepeatsExamples(ctx context.Context, cfg Config, b *Bundle, s Start) bool {
 	return err == nil && cfg.splitOf(model, s.Seed, nil) == b.inspectedSplit
 }
 
-// auditHospitals returns the faults that show at any of the hospitals.
-func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config) []Finding {
+// auditHospitals returns the faults that show at any of the hospitals, and the size of each one's test set.
+func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config) ([]Finding, []*int) {
 	found := make([][]Finding, len(hospitals))
 	scalers := make([]scalerInputs, len(hospitals))
 	objects := make([][]fitted, len(hospitals))
@@ -71,9 +75,6 @@ func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config)
 		})
 	}
 	group.Wait()
-	for i := 1; i < len(hospitals); i++ {
-		b.testSets[hospitals[i].Hospital] = testSets[i]
-	}
 
 	// The trials on a table have said more about a loss's weights, if they have noticed them.
 	faults := slices.Concat(found...)
@@ -91,7 +92,7 @@ func auditHospitals(ctx context.Context, b *Bundle, s Start, hospitals []Config)
 	if fault := findUnlikeColumns(scalers); fault != noFinding {
 		faults = slices.Insert(faults, 0, fault)
 	}
-	return faults
+	return faults, testSets
 }
 
 func (b *Bundle) addFindings(faults []Finding) {

@@ -73,7 +73,7 @@ func TestARehearsalNoticesEachHospitalsOwnClassWeights(t *testing.T) {
 		cfg := Config{Hospital: "a1", Command: trainertest.Command(), Folder: t.TempDir()}
 		b := &Bundle{}
 		require.NoError(t, Inspect(t.Context(), cfg, b, start))
-		if faults := auditHospitals(t.Context(), b, start, []Config{cfg, cfg}); slices.Contains(faults, fitted{Kind: "loss"}.fault()) != want {
+		if faults, _ := auditHospitals(t.Context(), b, start, []Config{cfg, cfg}); slices.Contains(faults, fitted{Kind: "loss"}.fault()) != want {
 			t.Errorf("%s: the faults are %q", script, faults)
 		}
 	}
