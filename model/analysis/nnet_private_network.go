@@ -94,6 +94,18 @@ func (n *PrivateNetwork) StepCost(number int) (rho float64, isSeparate bool) {
 	return n.Charge().Rho * n.training.Adaptive.Share(number), true
 }
 
+// Spent returns the ρ of the sums that have led to a state, and that of the coming sum. It reports false unless each has its own cost.
+func (n *PrivateNetwork) Spent(known Known) (rho, next float64, isSeparate bool) {
+	if _, isSeparate = n.StepCost(1); !isSeparate || n.training.Retired != nil {
+		return 0, 0, false
+	}
+	f, err := n.training.Adaptive.Load(n.state(known))
+	if err == nil && !f.Done() {
+		next, _ = n.StepCost(f.Number)
+	}
+	return n.Charge().Rho * f.Spent(), next, err == nil
+}
+
 // Clip returns the bound on the L2 norm of one patient's gradient.
 func (n *PrivateNetwork) Clip() float64 { return n.training.Mechanism.Clip }
 

@@ -72,6 +72,14 @@ func (n *Noisy) Next(known Known) (parts []Hidden) {
 	return parts
 }
 
+// Spent returns the ρ of the sums that have led to a final state.
+func (n *Noisy) Spent(known Known) (rho float64) {
+	for _, own := range n.questions.parts(known) {
+		rho += n.cost() * dp.Spent(own)
+	}
+	return rho
+}
+
 // CheckResumable returns [ErrOutdated] if a question needs another sum, and it is unknown what its earlier ones have cost.
 func (n *Noisy) CheckResumable(known Known) error {
 	for i, own := range n.questions.parts(known) {

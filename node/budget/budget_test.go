@@ -26,10 +26,10 @@ func study(i int) Bill {
 func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 	home := t.TempDir()
 	for i := range 40 {
-		require.NoError(t, study(i).Pay(home))
+		require.NoError(t, study(i).Pay(home, t.TempDir(), Whole()))
 	}
 	spent := (*SpentError)(nil)
-	if err := study(40).Pay(home); !errors.As(err, &spent) {
+	if err := study(40).Pay(home, t.TempDir(), Whole()); !errors.As(err, &spent) {
 		t.Fatalf("the 41st study: %v", err)
 	}
 	if rho, err := Spent(home); err != nil || !(math.Abs(rho-40*study(0).Charge.Rho) <= 1e-12) {
@@ -42,7 +42,7 @@ func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 	for _, cut := range [][]byte{bytes.Join(lines[1:], nil), append(bytes.Join(lines[:20], nil), bytes.Join(lines[21:], nil)...),
 		bytes.Replace(data, []byte("0.03"), []byte("0.00"), 1)} {
 		require.NoError(t, os.WriteFile(file, cut, 0o600))
-		if err := study(41).Pay(home); err == nil || errors.As(err, &spent) ||
+		if err := study(41).Pay(home, t.TempDir(), Whole()); err == nil || errors.As(err, &spent) ||
 			!strings.Contains(err.Error(), "restore record.jsonl from a backup") {
 			t.Errorf("with a changed record: %v", err)
 		}
@@ -53,7 +53,7 @@ func TestTheFortyFirstStudyIsRefused(t *testing.T) {
 func TestTheLastLineIsMissed(t *testing.T) {
 	home := t.TempDir()
 	for i := range 2 {
-		require.NoError(t, study(i).Pay(home))
+		require.NoError(t, study(i).Pay(home, t.TempDir(), Whole()))
 		dir := filepath.Join(home, "studies", fmt.Sprint(i))
 		require.NoError(t, os.MkdirAll(dir, 0o700))
 		require.NoError(t, os.WriteFile(filepath.Join(dir, PaidFile), fmt.Append(nil, i, " table"), 0o600))
@@ -75,7 +75,7 @@ func TestTheLastLineIsMissed(t *testing.T) {
 func TestTheRiskAfterAStudyIncludesTheEarlierOnes(t *testing.T) {
 	home := t.TempDir()
 	for i := range 9 {
-		require.NoError(t, study(i).Pay(home))
+		require.NoError(t, study(i).Pay(home, t.TempDir(), Whole()))
 	}
 
 	// Ten studies have ρ = 0.306, and Φ(√(2ρ)/2) = 0.65. One alone gives 0.55.

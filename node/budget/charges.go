@@ -23,8 +23,8 @@ const (
 )
 
 // inRun calls pay, which charges the study whose folder is dir, and keeps the files by which [Paid] and the ledger find that charge.
-// pay gets the ledger, and the name of the study's run on the bill's table.
-func (b Bill) inRun(home, dir string, pay func(l *ledger, run string) error) error {
+// pay gets the name of the study's run on the bill's table.
+func (b Bill) inRun(dir string, pay func(run string) error) error {
 	run, err := durable.ReadFile(filepath.Join(dir, RunFile))
 	if err == nil && run == nil {
 		run = []byte(b.Hash + " " + rand.Text())
@@ -34,12 +34,8 @@ func (b Bill) inRun(home, dir string, pay func(l *ledger, run string) error) err
 		return err
 	}
 
-	l, err := readLedger(home)
-	if err != nil {
-		return err
-	}
 	digest := sha256.Sum256([]byte(string(run) + " " + b.Table))
-	if err := pay(l, fmt.Sprintf("%x", digest[:16])); err != nil {
+	if err := pay(fmt.Sprintf("%x", digest[:16])); err != nil {
 		return err
 	}
 

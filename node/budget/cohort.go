@@ -27,8 +27,9 @@ type Patients struct {
 	Snapshot string // the hash of their table
 	Cohorts  []int  // whose budgets the study spends
 
-	from int             // the earliest cohort that it uses
-	kept map[uint64]bool // by number in [table.Table.Subjects]; nil if nobody is left out
+	from     int             // the earliest cohort that it uses
+	declared string          // the table with which the latest of Cohorts was declared
+	kept     map[uint64]bool // by number in [table.Table.Subjects]; nil if nobody is left out
 }
 
 var errNoNewPatients = errors.New("since `data add --new-patients`, private studies leave out the earlier patients, and this table has " +
@@ -43,13 +44,17 @@ func PatientsOf(ctx context.Context, home, dir string, t tables.Table) (Patients
 
 	hash, errHash := hashIn(dir)
 	mapping, errMapping := t.Mapping()
-	c, errCensus := l.census()
+	c, errCensus := l.census(members{})
 	if err := errors.Join(errHash, errMapping, errCensus); err != nil {
 		return Patients{}, err
 	}
 	p, err := l.place(ctx, hash, Patients{Snapshot: t.Hash}, mapping)
-	if err != nil || p.from == 1 { // a row without an identifier may be anybody's, so it needs all cohorts
+	if err != nil {
 		return p, err
+	}
+	p.declared = l.declared[slices.Max(p.Cohorts)-1]
+	if p.from == 1 { // a row without an identifier may be anybody's, so it needs all cohorts
+		return p, nil
 	}
 	m, bySubject, err := identify(ctx, home, mapping)
 	if err != nil || len(m.hashes)+m.unnamed == 0 { // the table has no such column, and carries all charges
@@ -81,7 +86,7 @@ func (p Patients) Select(t *table.Table) *table.Table {
 // the home has no copy; it may be nil.
 func (l *ledger) place(ctx context.Context, hash string, p Patients, mapping *table.Mapping) (Patients, error) {
 	for _, e := range slices.Backward(l.linesOf(hash)) {
-		if e.Table == p.Snapshot && e.Reason != afterRestore {
+		if e.Table == p.Snapshot && e.Cohorts != nil && e.Charge != recalledForGood {
 			return Patients{Snapshot: p.Snapshot, Cohorts: e.Cohorts, from: cmp.Or(e.From, e.Cohorts[0])}, nil
 		}
 	}
@@ -99,7 +104,7 @@ func (l *ledger) place(ctx context.Context, hash string, p Patients, mapping *ta
 		return p, nil
 	}
 
-	c, errCensus := l.census()
+	c, errCensus := l.census(members{})
 	m, found, errMembers := identifierList.read(l.home, p.Snapshot)
 	rows, _, errRows := rowList.read(l.home, p.Snapshot)
 	if !found && mapping != nil {
@@ -123,30 +128,68 @@ type census struct {
 	home      string
 	cohortOf  map[uint64]int
 	snapshots map[string]members // that were charged or declared
+	payers    map[string][]int   // the cohorts that pay for each recalled study whose mark has matched, by its hash
 
 	hasGaps bool // since the last declaration, a study was charged whose patients are unknown
 }
 
-// census replays the ledger.
-func (l *ledger) census() (*census, error) {
-	c := &census{home: l.home, cohortOf: map[uint64]int{}, snapshots: map[string]members{}}
+// census replays the ledger. A recalled study takes the place that it had before the restore: after the declaration of its cohort. next
+// has the patients of a declaration that is about to be made, if any.
+func (l *ledger) census(next members) (*census, error) {
+	origins, err := l.origins()
+	origins = slices.DeleteFunc(origins, func(o origin) bool { return o.snapshot == "" })
+	for i, o := range origins {
+		if err == nil && o.cohort == 0 {
+			origins[i].cohort, err = l.guessCohort(o.snapshot, next)
+		}
+	}
+
+	c := &census{home: l.home, cohortOf: map[uint64]int{}, snapshots: map[string]members{}, payers: map[string][]int{}}
+	if err := cmp.Or(err, c.enrolRecalled(origins, 1)); err != nil {
+		return nil, err
+	}
 	for _, e := range l.lines {
-		var err error
-		switch cohort := slices.Max(e.Cohorts); {
+		switch {
 		case e.Kind == record.Cohort:
-			err = errors.Join(c.enrol(e.Before, cohort-1), c.enrol(e.Table, cohort))
+			cohort := slices.Max(e.Cohorts)
 			c.hasGaps = false
-		case e.Reason == afterRestore:
-			c.hasGaps = true
-		default:
-			err = c.enrol(e.Table, cohort)
-			c.hasGaps = c.hasGaps || len(c.snapshots[e.Table].hashes) == 0
+			err = errors.Join(c.enrol(e.Before, cohort-1), c.enrol(e.Table, cohort), c.enrolRecalled(origins, cohort))
+		case e.Cohorts != nil:
+			err = c.enrolCharged(e.Table, slices.Max(e.Cohorts))
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
 	return c, nil
+}
+
+// enrolRecalled enrols the patients of the recalled studies that began in a cohort, and finds their payers.
+func (c *census) enrolRecalled(origins []origin, cohort int) error {
+	for _, o := range origins {
+		if o.cohort != cohort {
+			continue
+		}
+		if err := c.enrolCharged(o.snapshot, cohort); err != nil {
+			return err
+		}
+
+		payers := []int{cohort}
+		for _, hash := range c.snapshots[o.snapshot].hashes {
+			if own := c.cohortOf[hash]; !slices.Contains(payers, own) {
+				payers = append(payers, own)
+			}
+		}
+		c.payers[o.hash] = payers
+	}
+	return nil
+}
+
+// enrolCharged is enrol for the snapshot of a study.
+func (c *census) enrolCharged(snapshot string, cohort int) error {
+	err := c.enrol(snapshot, cohort)
+	c.hasGaps = c.hasGaps || len(c.snapshots[snapshot].hashes) == 0
+	return err
 }
 
 // enrol puts those patients of a snapshot who have no cohort into one.
@@ -180,6 +223,8 @@ type Declaration struct {
 	Patients  int `json:"new_patients"`
 	Returning int `json:"returning_patients"` // or without an identifier; private studies leave them out
 
+	Unmatched Unmatched `json:"also_pays_for,omitempty"` // set by Record
+
 	home   string
 	before string // the snapshot that stands for earlier patients who are unknown, or ""
 }
@@ -193,7 +238,7 @@ func Admit(ctx context.Context, home string, export *table.Mapping) (*Declaratio
 		return nil, err
 	}
 	m, _, errMembers := identify(ctx, home, export)
-	c, errCensus := l.census()
+	c, errCensus := l.census(m)
 	if err := errors.Join(errMembers, errCensus); err != nil {
 		return nil, err
 	}
@@ -250,6 +295,9 @@ func Admit(ctx context.Context, home string, export *table.Mapping) (*Declaratio
 func (d *Declaration) Record(snapshot, person string) error {
 	l, err := readLedger(d.home)
 	if err != nil {
+		return err
+	}
+	if d.Unmatched, err = l.unmatched(); err != nil {
 		return err
 	}
 

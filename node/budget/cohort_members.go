@@ -156,11 +156,22 @@ func keepHashes(home, snapshot string) error {
 	return errors.Join(errIdentifiers, errRows)
 }
 
-// RememberPatients keeps the hashes of a snapshot that is about to be removed, if it has been charged.
-func RememberPatients(home, snapshot string) error {
+// RememberPatients keeps the hashes of snapshots that may be about to be removed: of those that recalled studies have matched, and of
+// the named ones that have been charged.
+func RememberPatients(home string, snapshots ...string) error {
 	l, err := readLedger(home)
-	if err == nil && slices.ContainsFunc(l.lines, func(e record.Event) bool { return e.Table == snapshot }) {
-		err = keepHashes(home, snapshot)
+	if err != nil {
+		return err
+	}
+
+	origins, err := l.origins()
+	for _, o := range origins {
+		err = errors.Join(err, keepHashes(home, o.snapshot))
+	}
+	for _, snapshot := range snapshots {
+		if slices.ContainsFunc(l.lines, func(e record.Event) bool { return e.Table == snapshot }) {
+			err = errors.Join(err, keepHashes(home, snapshot))
+		}
 	}
 	return err
 }

@@ -95,7 +95,7 @@ func (h testHome) bill(name string, t tables.Table) (b Bill, rows int) {
 // train pays for a default training on the current table.
 func (h testHome) train(name string) error {
 	b, _ := h.bill(name, h.current())
-	return b.PayOnce(h.dir, h.folder(name))
+	return b.Pay(h.dir, h.folder(name), Whole())
 }
 
 // spentHome returns a home whose first year's patients have no budget left.
@@ -253,11 +253,11 @@ func TestARunningStudyKeepsItsCohort(t *testing.T) {
 	h.add(firstYear)
 	old := h.current()
 	b, _ := h.bill("first", old)
-	require.NoError(t, b.Reserve(h.dir, h.folder("first"), "ash"))
+	require.NoError(t, b.Pay(h.dir, h.folder("first"), Reservation("ash")))
 	require.NoError(t, h.declare(secondYear, firstYear[:5]))
 
 	b, rows := h.bill("first", old) // after a restart
-	require.NoError(t, b.PayStep(h.dir, h.folder("first"), 1, whole/10))
+	require.NoError(t, b.Pay(h.dir, h.folder("first"), Step(1, whole/10)))
 	if balance, err := ReadBalance(h.dir); rows != 40 || err != nil || balance.Committed != 0 {
 		t.Errorf("it uses %d rows, and the new patients have %+v: %v", rows, balance, err)
 	}
@@ -267,35 +267,15 @@ func TestARunningStudyKeepsItsCohort(t *testing.T) {
 func TestADeclarationDoesNotOvertakeAStudy(t *testing.T) {
 	h := newHome(t)
 	h.add(firstYear)
-	require.NoError(t, study(0).Pay(h.dir))
+	require.NoError(t, study(0).Pay(h.dir, t.TempDir(), Whole()))
 	h.add(secondYear)
 	b, _ := h.bill("early", h.current())
 	h.add(firstYear)
 	require.NoError(t, h.declare(secondYear))
 
-	require.NoError(t, b.PayOnce(h.dir, h.folder("early")))
+	require.NoError(t, b.Pay(h.dir, h.folder("early"), Whole()))
 	if err := h.train("late"); !isSpent(err) {
 		t.Errorf("its patients have a whole budget: %v", err)
-	}
-}
-
-// The restore has erased the second year's declaration, and its study.
-func TestRecalledChargesCountForTheNextCohort(t *testing.T) {
-	for _, declaresFirst := range []bool{false, true} {
-		h := newHome(t)
-		h.add(firstYear)
-		steps := []func() error{func() error { return stepwise("lost").Recall(h.dir) }, func() error { return h.declare(secondYear) }}
-		if declaresFirst {
-			slices.Reverse(steps)
-		}
-		require.NoError(t, errors.Join(steps[0](), steps[1]()))
-
-		if err := h.train("again"); !isSpent(err) {
-			t.Errorf("the patients of the lost study have a whole budget: %v", err)
-		}
-		if !declaresFirst {
-			require.NoError(t, errors.Join(h.declare(thirdYear), h.train("third")))
-		}
 	}
 }
 

@@ -16,7 +16,7 @@ func TestOnlyOneExampleForEachPatientCountsInTheBudget(t *testing.T) {
 	bill := func(name string) Bill { return Bill{Study: name, Hash: name, Charge: sgd.Charge, PerExample: true} }
 	pay := func(name string, examples int) error {
 		require.NoError(t, State(h.dir, name, name, "Anna", examples))
-		return bill(name).PayOnce(h.dir, h.folder(name))
+		return bill(name).Pay(h.dir, h.folder(name), Whole())
 	}
 	expect := func(low, high float64, apart int, text string) {
 		t.Helper()
@@ -49,6 +49,6 @@ func TestOnlyOneExampleForEachPatientCountsInTheBudget(t *testing.T) {
 	expect(2.9, 3, 3, "scans has epsilon")
 
 	// A restored home that has lost its statement pays, and claims nothing for its patients.
-	require.NoError(t, bill("forgotten").Recall(h.dir))
+	require.NoError(t, bill("forgotten").Recall(h.dir, t.TempDir()))
 	expect(3.5, 4.5, 4, "forgotten protects each example")
 }

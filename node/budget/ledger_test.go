@@ -21,10 +21,10 @@ func training(t *testing.T, hash int, epsilon float64) Bill {
 
 func TestATrainingMayTakeTheWholeBudget(t *testing.T) {
 	home := t.TempDir()
-	require.NoError(t, training(t, 0, Epsilon).Pay(home))
+	require.NoError(t, training(t, 0, Epsilon).Pay(home, t.TempDir(), Whole()))
 
 	spent := (*SpentError)(nil)
-	err := study(1).Pay(home)
+	err := study(1).Pay(home, t.TempDir(), Whole())
 	if !errors.As(err, &spent) || !strings.Contains(err.Error(), "of 8.00, with this one it would be 8.1") {
 		t.Errorf("a study after it: %v", err)
 	}
@@ -34,7 +34,7 @@ func TestBothKindsOfChargesShareTheBudget(t *testing.T) {
 	home := t.TempDir()
 	var charges []privacy.Charge
 	for i := range 10 {
-		require.NoError(t, study(i).Pay(home))
+		require.NoError(t, study(i).Pay(home, t.TempDir(), Whole()))
 		charges = append(charges, study(i).Charge)
 	}
 
@@ -45,12 +45,12 @@ func TestBothKindsOfChargesShareTheBudget(t *testing.T) {
 
 	for i := range 4 {
 		b := training(t, i, 3)
-		require.NoError(t, b.Pay(home))
+		require.NoError(t, b.Pay(home, t.TempDir(), Whole()))
 		charges = append(charges, b.Charge)
 	}
 	fifth := training(t, 4, 3)
 	var spent *SpentError
-	if err := fifth.Pay(home); !errors.As(err, &spent) || privacy.Compose(Delta, append(charges, fifth.Charge)...) <= Epsilon {
+	if err := fifth.Pay(home, t.TempDir(), Whole()); !errors.As(err, &spent) || privacy.Compose(Delta, append(charges, fifth.Charge)...) <= Epsilon {
 		t.Errorf("the fifth training: %v", err)
 	}
 
@@ -64,10 +64,10 @@ func TestARestoredHomePaysOnceForATraining(t *testing.T) {
 	paid := t.TempDir()
 	forgotten := t.TempDir()
 	b := training(t, 0, 3)
-	require.NoError(t, b.Pay(paid))
+	require.NoError(t, b.Pay(paid, t.TempDir(), Whole()))
 
 	for _, home := range []string{paid, forgotten, forgotten} {
-		require.NoError(t, b.Recall(home))
+		require.NoError(t, b.Recall(home, t.TempDir()))
 		events, err := record.Read(home)
 		if err != nil || len(events) != 1 || events[0].Sampled == nil || !(math.Abs(events[0].Sampled.Epsilon-3) <= 0.01) {
 			t.Errorf("the record has %+v, %v", events, err)

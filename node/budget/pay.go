@@ -3,80 +3,111 @@ package budget
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
 	"consilium/model/privacy"
 	"consilium/node/record"
 )
 
-// The methods in this file write a study's charges into the record. Those that check the budget refuse with a *SpentError. dir is the
-// study's folder. A charge names what it covers, so that a restart finds it: a crash or a full disk at any point leaves at most one.
+// Charge is a part of a study's cost. Its line in the record names what it covers, so that a restart finds it: a crash or a full disk at
+// any point leaves at most one.
+type Charge struct {
+	kind     record.Charge
+	rho      float64 // of a sum or a step
+	noise    string
+	step     int
+	hospital string
+}
 
-// Pay charges a study that has no folder.
-func (b Bill) Pay(home string) error { return b.pay(home, record.Event{}) }
+// Whole is the cost of a training in one run, on one table.
+func Whole() Charge { return Charge{kind: record.WholeCharge} }
 
-// PayOnce charges a whole training, unless the record has a charge for this run on this table.
-func (b Bill) PayOnce(home, dir string) error {
-	if paid, err := b.paidWithoutRun(home, dir); err != nil || paid {
+// Sum is one sum of a study with questions. A restart repeats it with the noise of the same name.
+func Sum(noise string, rho float64) Charge {
+	return Charge{kind: record.SumCharge, noise: noise, rho: rho}
+}
+
+// Reservation sets aside what the steps of a training may still cost, so that no other study can take it. The study's end frees the rest,
+// and so does a no of the hospital, which is this one's name in the record. The bill must have no sampled steps.
+func Reservation(hospital string) Charge { return Charge{kind: record.Reservation, hospital: hospital} }
+
+// Step is the step with a number, from 1. One that is repeated with fresh noise costs nothing more, so the caller must see to it that at
+// most one of its sums is revealed.
+func Step(number int, rho float64) Charge {
+	return Charge{kind: record.StepCharge, step: number, rho: rho}
+}
+
+// Rest is all that a run has not paid yet, for a restored home that cannot know which sums it has sent. A study that has paid before is
+// charged even beyond the budget. The bill must have no sampled steps.
+func Rest() Charge { return Charge{kind: record.RecalledCharge} }
+
+// Pay writes a charge into the record, unless that covers it already. It refuses with a *SpentError. dir is the study's folder.
+func (b Bill) Pay(home, dir string, c Charge) error {
+	if c.kind == record.RecalledCharge {
+		recalling.Lock()
+		defer recalling.Unlock()
+	}
+	l, err := readLedger(home)
+	if err != nil || l.hasPaid(c.noise) {
 		return err
 	}
-	return b.inRun(home, dir, func(l *ledger, run string) error {
-		if l.hasPaid(run) {
-			return nil
+	if c.kind == record.WholeCharge {
+		if paid, err := b.paidWithoutRun(l, dir); err != nil || paid {
+			return err
 		}
-		return b.pay(home, record.Event{Sums: []string{run}})
-	})
-}
-
-// PaySum charges one sum of a study with questions, unless the record has paid for the noise of that name. A restart repeats a sum with
-// the same noise.
-func (b Bill) PaySum(home, dir, noise string, rho float64) error {
-	if l, err := readLedger(home); err != nil || l.hasPaid(noise) {
-		return err
 	}
 
-	b.Charge = privacy.Charge{Rho: rho}
-	return b.inRun(home, dir, func(*ledger, string) error { return b.pay(home, record.Event{Sums: []string{noise}}) })
-}
-
-// Reserve sets aside what the steps of a training may still cost, so that no other study can take it. The study's end frees the rest,
-// and so does a no of the hospital, which is this one's name in the record. The bill's charge must have no sampled steps.
-func (b Bill) Reserve(home, dir, hospital string) error {
-	return b.inRun(home, dir, func(l *ledger, run string) error {
-		rest := b.Charge.Rho
-		for _, e := range l.linesOf(b.Hash) {
-			if len(e.Sums) == 1 && strings.HasPrefix(e.Sums[0], run) { // the whole run, or one of its steps
-				rest -= e.Rho
-			}
-		}
-		if rest <= rounding || b.reservationFor(l, rest) != nil {
+	return b.inRun(dir, func(run string) error {
+		line, isDue := b.lineFor(l, run, c)
+		if !isDue {
 			return nil
 		}
-
-		b.Charge = privacy.Charge{Rho: rest}
-		return b.pay(home, record.Event{Hospital: hospital, Reserved: rest})
-	})
-}
-
-// PayStep charges the step with a number, unless this run has paid for it. A step that is repeated with fresh noise costs nothing more,
-// so the caller must see to it that at most one of its sums is revealed.
-func (b Bill) PayStep(home, dir string, number int, rho float64) error {
-	return b.inRun(home, dir, func(l *ledger, run string) error {
-		step := fmt.Sprintf("%s/%d", run, number)
-		if _, isRecalled := l.charged(b.Hash); isRecalled || l.hasPaid(run) || l.hasPaid(step) {
-			return nil
-		}
-
-		b.Charge = privacy.Charge{Rho: rho}
-		line := record.Event{Sums: []string{step}}
-		if r := b.reservationFor(l, rho); r != nil { // the budget was checked for all steps
-			line.Cohorts, line.From = r.Cohorts, r.From
+		if r := b.reservationFor(l, line.Rho); r != nil && line.Charge == record.StepCharge { // the budget was checked for all steps
+			line.Table, line.Cohorts, line.From = r.Table, r.Cohorts, r.From
 			return b.append(l, line)
 		}
-		return b.pay(home, line)
+		return b.checkAndAppend(home, line)
 	})
+}
+
+// lineFor returns the line that a run owes for a charge, if any.
+func (b Bill) lineFor(l *ledger, run string, c Charge) (line record.Event, isDue bool) {
+	own := l.linesOf(b.Hash)
+	if isPaidAhead(own, run) { // a line without a cost then says who its patients are
+		isKnown := slices.ContainsFunc(own, func(e record.Event) bool { return e.Table == b.Patients.Snapshot })
+		return record.Event{Charge: record.RecalledCharge, Run: run}, !isKnown && b.Patients.Snapshot != ""
+	}
+	if l.hasPaid(run) {
+		return line, false
+	}
+
+	line = record.Event{Charge: c.kind, Run: run, Rho: c.rho, Step: c.step, Hospital: c.hospital}
+	rest := b.Charge.Rho - sumRho(own, func(e record.Event) bool { return e.Run == run })
+	switch c.kind {
+	case record.SumCharge:
+		line.Sums = []string{c.noise}
+		return line, true
+	case record.StepCharge:
+		return line, !slices.ContainsFunc(own, func(e record.Event) bool { return e.Charge == c.kind && e.Run == run && e.Step == c.step })
+	case record.Reservation:
+		line.Reserved = rest
+		return line, rest > rounding && b.reservationFor(l, rest) == nil
+	case record.RecalledCharge:
+		line.Rho = max(0, rest)
+		return line, true
+	}
+	line.Sums, line.Rho, line.Sampled = []string{run}, b.Charge.Rho, b.sampled()
+	return line, true
+}
+
+// sampled returns the bill's sampled steps for the record, or nil.
+func (b Bill) sampled() *record.Sampled {
+	c := b.Charge
+	if c.Steps == 0 {
+		return nil
+	}
+	return &record.Sampled{Steps: c.Steps, Sampling: c.Sampling, Multiplier: c.Multiplier, Epsilon: privacy.Compose(Delta, c),
+		PerExample: b.PerExample}
 }
 
 // reservationFor returns the study's reservation if that is for the bill's table and covers rho, and otherwise nil.
@@ -87,51 +118,11 @@ func (b Bill) reservationFor(l *ledger, rho float64) *reservation {
 	return nil
 }
 
-// Abandon frees what a study has reserved that was started by hand, and that nobody will resume.
-func Abandon(home, hash, person string) error {
-	l, err := readLedger(home)
-	if err != nil {
-		return err
-	}
-	r := l.reservationOf(hash)
-	if r == nil || r.isForfeit {
-		return nil
-	}
-	return write(home, record.Event{Kind: record.Ended, Study: r.Study, Hash: hash, Person: person, Reason: "it was abandoned"})
-}
-
-// afterRestore is the reason in the record's line that Recall writes.
-const afterRestore = "charged in full after a restore"
-
-// Recall charges a restored home for the part of a study's full cost that its record lacks, even beyond the budget. Sampled steps
-// are paid in one line with their study's ρ, so the record has both or neither. If the study continues, it pays nothing more.
-func (b Bill) Recall(home string) error {
-	l, err := readLedger(home)
-	if err != nil {
-		return err
-	}
-	paid, isRecalled := l.charged(b.Hash)
-	if isRecalled || paid >= b.Charge.Rho*(1-rounding) {
-		return nil
-	}
-
-	b.Charge.Rho -= paid
-	return b.append(l, record.Event{Reason: afterRestore})
-}
-
-// Resume is Recall for a study that a restored home goes on with.
-func (b Bill) Resume(home, dir string) error {
-	return b.inRun(home, dir, func(*ledger, string) error { return b.Recall(home) })
-}
-
-// pay checks the budget, and appends a line with the bill's charge, unless Recall has charged the study in full.
-func (b Bill) pay(home string, line record.Event) error {
+// checkAndAppend finds the cohorts that pay for a line, checks their budget, and appends it.
+func (b Bill) checkAndAppend(home string, line record.Event) error {
 	l, err := verifyLedger(home)
 	if err != nil {
 		return err
-	}
-	if _, isRecalled := l.charged(b.Hash); isRecalled {
-		return nil
 	}
 
 	if l.cohorts > 1 {
@@ -158,7 +149,8 @@ func (b Bill) pay(home string, line record.Event) error {
 	if err != nil {
 		return err
 	}
-	if err := a.refuse(b.Study, b.Charge); err != nil && l.stated[b.Hash] <= 1 {
+	mayBeSpent := line.Charge == record.RecalledCharge && len(l.linesOf(b.Hash)) > 0 // already, so a refusal would protect nobody
+	if err := a.refuse(b.Study, costOf(line)); err != nil && !mayBeSpent && l.stated[b.Hash] <= 1 {
 		return err
 	}
 	return b.append(l, line)
@@ -166,21 +158,24 @@ func (b Bill) pay(home string, line record.Event) error {
 
 // append completes a line with the bill, and writes it without checking the budget.
 func (b Bill) append(l *ledger, e record.Event) error {
-	e.Kind = record.Cost
-	e.Study = b.Study
-	e.Hash = b.Hash
-
-	switch c := b.Charge; {
-	case e.Reserved > 0:
-	case c.Steps > 0:
-		e.Rho = c.Rho
-		e.Sampled = &record.Sampled{Steps: c.Steps, Sampling: c.Sampling, Multiplier: c.Multiplier, Epsilon: privacy.Compose(Delta, c)}
-		e.Sampled.PerExample = b.PerExample
+	e.Kind, e.Study, e.Hash = record.Cost, b.Study, b.Hash
+	if e.Sampled != nil {
 		e.Examples = l.stated[b.Hash]
-	default:
-		paid, _ := l.charged(b.Hash)
-		e.Rho = c.Rho
-		e.Epsilon = privacy.Epsilon(paid+c.Rho, Delta)
+	} else if e.Rho != 0 {
+		e.Epsilon = privacy.Epsilon(e.Rho+sumRho(l.linesOf(b.Hash), everyLine), Delta)
 	}
 	return write(l.home, e)
+}
+
+// Abandon frees what a study has reserved that was started by hand, and that nobody will resume.
+func Abandon(home, hash, person string) error {
+	l, err := readLedger(home)
+	if err != nil {
+		return err
+	}
+	r := l.reservationOf(hash)
+	if r == nil || r.isForfeit {
+		return nil
+	}
+	return write(home, record.Event{Kind: record.Ended, Study: r.Study, Hash: hash, Person: person, Reason: "it was abandoned"})
 }

@@ -49,12 +49,12 @@ func stepwise(name string) Bill {
 }
 
 func (h testHome) reserve(name string) error {
-	return stepwise(name).Reserve(h.dir, h.folder(name), "ash")
+	return stepwise(name).Pay(h.dir, h.folder(name), Reservation("ash"))
 }
 
 // step pays for one of a training's ten steps.
 func (h testHome) step(name string, number int) error {
-	return stepwise(name).PayStep(h.dir, h.folder(name), number, whole/10)
+	return stepwise(name).Pay(h.dir, h.folder(name), Step(number, whole/10))
 }
 
 func (h testHome) note(e record.Event) { require.NoError(h.t, write(h.dir, e)) }
@@ -134,7 +134,7 @@ func TestAnotherRunOrTablePaysForItsStepsAgain(t *testing.T) {
 
 	other := stepwise("first")
 	other.Table = "another"
-	require.NoError(t, errors.Join(other.Reserve(h.dir, h.folder("first"), "ash"), other.PayStep(h.dir, h.folder("first"), 1, whole/10)))
+	require.NoError(t, errors.Join(other.Pay(h.dir, h.folder("first"), Reservation("ash")), other.Pay(h.dir, h.folder("first"), Step(1, whole/10))))
 	h.expect(0.2)
 
 	require.NoError(t, os.RemoveAll(h.folder("first")))
@@ -170,7 +170,7 @@ func TestARestoreForfeitsAReservation(t *testing.T) {
 
 		require.NoError(t, Abandon(h.dir, "first", "Ada"))
 		h.expect(1)
-		require.NoError(t, errors.Join(stepwise("first").Resume(h.dir, h.folder("first")), h.step("first", 2)))
+		require.NoError(t, errors.Join(stepwise("first").Pay(h.dir, h.folder("first"), Rest()), h.step("first", 2)))
 		h.expect(1)
 	}
 }
@@ -187,7 +187,7 @@ func TestATrainingAfterARestoreIsFreedAsUsual(t *testing.T) {
 
 func TestATrainingThatWasPaidInFullPaysForNoStep(t *testing.T) {
 	h := newHome(t)
-	require.NoError(t, errors.Join(stepwise("first").PayOnce(h.dir, h.folder("first")), h.reserve("first"), h.step("first", 1)))
+	require.NoError(t, errors.Join(stepwise("first").Pay(h.dir, h.folder("first"), Whole()), h.reserve("first"), h.step("first", 1)))
 	h.expect(1)
 }
 
@@ -195,9 +195,9 @@ func TestAStudyThatTakesExactlyTheBudgetIsAnswered(t *testing.T) {
 	for sums := 9; sums <= 13; sums++ {
 		home := t.TempDir()
 		for i := range sums {
-			require.NoError(t, study(0).PaySum(home, t.TempDir(), fmt.Sprint(i), privacy.Rho(Epsilon, Delta)/float64(sums)))
+			require.NoError(t, study(0).Pay(home, t.TempDir(), Sum(fmt.Sprint(i), privacy.Rho(Epsilon, Delta)/float64(sums))))
 		}
-		if err := study(0).PaySum(home, t.TempDir(), "more", 1e-7); !isSpent(err) {
+		if err := study(0).Pay(home, t.TempDir(), Sum("more", 1e-7)); !isSpent(err) {
 			t.Errorf("a sum beyond the budget: %v", err)
 		}
 	}

@@ -25,7 +25,7 @@ func (r *run) runBound(ctx context.Context, cfg rounds.Config) (state []byte, er
 	if err != nil {
 		return nil, err
 	}
-	depositor, err := binding.NewDepositor(h, r.Hash, snapshot, func() protocol.Set { return protocol.NewSet(h.Others()...) })
+	depositor, err := binding.NewDepositor(h, r.Hash, snapshot, binding.Note{}, func() protocol.Set { return protocol.NewSet(h.Others()...) })
 	if err != nil {
 		return nil, err
 	}

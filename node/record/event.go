@@ -35,7 +35,11 @@ type Event struct {
 	Columns  int              `json:"columns,omitempty"`   // used by the study
 	Rho      float64          `json:"rho,omitempty"`       // what it costs each patient
 	Epsilon  float64          `json:"epsilon,omitempty"`   // of the study's Rho so far, at the budget's δ, for people
+	Charge   Charge           `json:"charge,omitempty"`    // what Rho is for; none up to release 0.18.0
+	Run      string           `json:"run,omitempty"`       // of the study on one table, which pays; none: any
+	Step     int              `json:"step,omitempty"`      // of that run
 	Sums     []string         `json:"sums,omitempty"`      // names of the noise that Rho pays for
+	Mark     string           `json:"mark,omitempty"`      // keyed hashes by which a restored home recognises the study's table
 	Sampled  *Sampled         `json:"sampled,omitempty"`   // what a training by DP-SGD costs beside Rho
 	Examples int              `json:"examples,omitempty"`  // the most that one patient has, as a person has stated
 	Reserved float64          `json:"reserved,omitempty"`  // the ρ that a training of Hospital may pay in its steps, until it ends

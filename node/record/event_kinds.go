@@ -9,7 +9,7 @@ const (
 	Lifted   Kind = "lifted"   // a disclosure rule of this hospital or its hold on a program, What, was switched off by Person, for Reason
 	Stated   Kind = "stated"   // by Person: the most Examples of one patient in a study whose epsilon protects examples
 	Began    Kind = "began"    // a study: Table, Rows, RowsUsed, Counts, Columns
-	Cost     Kind = "cost"     // a study with noise has paid Rho for each patient of Cohorts, or has Reserved its cost
+	Cost     Kind = "cost"     // a study with noise has paid Rho for each patient of Cohorts: see Charge
 	Cohort   Kind = "cohort"   // Person declared that Table has new patients: Cohorts, Before, and Counts with the new ones as Used
 	Round    Kind = "round"    // numbers left: Round, Included, What, Values, Sent
 	Ended    Kind = "ended"    // a study: Result, or the Reason why there is none
@@ -23,6 +23,20 @@ const (
 	Adopted  Kind = "adopted"  // a stopped training's model was fetched from Hospital; What has its round, and where the replaced one is kept
 	Restored Kind = "restored" // the home was restored from a backup at Time; the node writes it when it next starts
 	Members  Kind = "members"  // a Roster with Count members has come into force here; What names those that have joined or left
+)
+
+// Charge is the kind of a line of [Cost].
+type Charge string
+
+// The kinds of charge. Only a restored home has the last three.
+const (
+	WholeCharge    Charge = "whole"       // a training pays when it begins
+	SumCharge      Charge = "sum"         // questions pay for one sum
+	Reservation    Charge = "reservation" // a table's training has Reserved the cost of its steps
+	StepCharge     Charge = "step"        // it pays for one
+	RecalledCharge Charge = "recalled"    // the rest of the full cost; without a Table, of patients who are unknown so far
+	Traced         Charge = "traced"      // the members have returned the study's Mark
+	Refund         Charge = "refund"      // a negative Rho: the study has ended with fewer sums than were recalled
 )
 
 // TrainingStep is the What of a round that sums the updates of a model.

@@ -100,6 +100,13 @@ func (e Event) stated() string {
 }
 
 func (e Event) cost() string {
+	switch {
+	case e.Charge == Refund:
+		return fmt.Sprintf("%s has cost less than was assumed after the restore. The privacy budget gets rho = %.4f back.", e.Study, -e.Rho)
+	case e.Charge == Traced, e.Charge == RecalledCharge && e.Rho == 0:
+		return fmt.Sprintf("After the restore, this hospital has found out how to recognise the table of %s.", e.Study)
+	}
+
 	text := fmt.Sprintf("Noise protects each patient in %s.", e.Study)
 	if e.Sampled != nil && e.Sampled.PerExample {
 		text = fmt.Sprintf("Noise protects each example in %s.", e.Study)

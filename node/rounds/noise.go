@@ -6,6 +6,7 @@ import (
 
 	"consilium/model/analysis"
 	"consilium/model/table"
+	"consilium/node/budget"
 	"consilium/protocol"
 )
 
@@ -169,7 +170,7 @@ func (p *part) addNoise(state []byte, update protocol.Vector) error {
 	if err != nil {
 		return err
 	}
-	return bill.PaySum(p.hospital.Home, p.dir(), noise, rho)
+	return bill.Pay(p.hospital.Home, p.dir(), budget.Sum(noise, rho))
 }
 
 // NoisePurpose names the noise of [NoisyQuestions] on a table, given its [Sums.Content]. A study that was started by hand can be restarted

@@ -10,7 +10,7 @@ import (
 // chargeBudget is called before anything is computed. A table's training reserves its cost, and any other training pays in full: once,
 // unless it is resumed on another table. Questions are charged for each sum (see addNoise). Synthetic rows cost nothing.
 //
-// A restored home cannot know which sums it has sent, and pays for all.
+// A restored home cannot know which sums it has sent, and pays for all until the study has ended.
 func (p *part) chargeBudget(restored bool) error {
 	if p.Study.Privacy == nil {
 		return nil
@@ -23,21 +23,21 @@ func (p *part) chargeBudget(restored bool) error {
 	home := p.hospital.Home
 	_, asks := p.Work.(NoisyQuestions)
 	_, paysByStep := p.stepCost(1)
-	if restored && (asks || paysByStep) {
-		if begun, err := budget.Paid(home, p.dir()); err != nil {
-			return err
-		} else if begun {
-			return bill.Resume(home, p.dir())
-		}
-	}
-
+	charge := budget.Whole()
 	switch {
-	case asks:
+	case asks && !restored:
 		return nil
-	case paysByStep && !restored:
-		return bill.Reserve(home, p.dir(), p.hospital.Name(p.hospital.Self))
+	case asks:
+		if begun, err := budget.Paid(home, p.dir()); err != nil || !begun {
+			return err
+		}
+		charge = budget.Rest()
+	case paysByStep && restored:
+		charge = budget.Rest()
+	case paysByStep:
+		charge = budget.Reservation(p.hospital.Name(p.hospital.Self))
 	}
-	return bill.PayOnce(home, p.dir())
+	return bill.Pay(home, p.dir(), charge)
 }
 
 // stepCost returns the ρ of the step with a number. It reports false unless the study pays for each step.
@@ -61,7 +61,7 @@ func (g guard) Pay(a driver.Attempt) error {
 	if err != nil {
 		return err
 	}
-	return bill.PayStep(g.hospital.Home, g.dir(), number, rho)
+	return bill.Pay(g.hospital.Home, g.dir(), budget.Step(number, rho))
 }
 
 func (p *part) bill() (budget.Bill, error) {

@@ -118,7 +118,7 @@ func TestTheBudgetEnds(t *testing.T) {
 		return err
 	}
 	for i := range 39 {
-		require.NoError(t, budget.Bill{Study: "earlier", Hash: fmt.Sprint(i), Charge: k.study.Charge()}.Pay(k.Homes[0]))
+		require.NoError(t, budget.Bill{Study: "earlier", Hash: fmt.Sprint(i), Charge: k.study.Charge()}.Pay(k.Homes[0], t.TempDir(), budget.Whole()))
 	}
 	require.NoError(t, begin())
 	require.NoError(t, begin())

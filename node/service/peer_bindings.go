@@ -6,9 +6,11 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/network"
 
+	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/store"
 	"consilium/node/streams"
+	"consilium/node/study/proposal"
 	"consilium/node/tables"
 	"consilium/node/tables/binding"
 	"consilium/protocol"
@@ -27,7 +29,13 @@ func (s *Service) bindSnapshot(ctx context.Context, r *runningStudy, j *job.Job,
 	if err != nil {
 		return err
 	}
-	depositor, err := binding.NewDepositor(s.hospital, r.study.ID, snapshot, func() protocol.Set { return *r.approvers.Load() })
+	var mark budget.Mark
+	if j.Study.Privacy != nil {
+		if mark, err = j.Bill().Patients.Mark(j.Home, r.study.ID.String()); err != nil {
+			return err
+		}
+	}
+	depositor, err := binding.NewDepositor(s.hospital, r.study.ID, snapshot, mark, func() protocol.Set { return *r.approvers.Load() })
 	if err != nil {
 		return err
 	}
@@ -54,21 +62,37 @@ func (s *Service) bindSnapshot(ctx context.Context, r *runningStudy, j *job.Job,
 }
 
 // knowsStudy admits a member to binding.Protocol. It does not ask for the member's approval, which may still be on its way.
-func (s *Service) knowsStudy(id protocol.Hash, _ protocol.Party) bool { return s.book.Study(id) != nil }
+func (s *Service) knowsStudy(id protocol.Hash, party protocol.Party) bool {
+	e, _ := s.findInEpochs(id)
+	return e != nil && e.partyOf(s.hospital, party) != 0
+}
 
-// serveBinding keeps a member's first binding for a study that this hospital has approved.
-func (s *Service) serveBinding(ctx context.Context, stream network.Stream, from streams.Caller) error {
-	dir := ""
-	err := s.call(ctx, func() error {
-		study := s.book.Study(from.Study)
-		if study == nil || !study.Approved().Has(s.hospital.Self) {
-			return errors.New("this hospital takes no part in that study")
+// findInEpochs returns the study with an ID and its epoch, or nil for both.
+func (s *Service) findInEpochs(id protocol.Hash) (*epoch, *proposal.Study) {
+	for _, e := range s.epochs() {
+		if study := e.book.Study(id); study != nil {
+			return e, study
 		}
-		dir = s.hospital.StudyDir(study.Hash)
+	}
+	return nil, nil
+}
+
+// serveBinding keeps a member's first binding for a study that this hospital has approved, and returns it for good.
+func (s *Service) serveBinding(ctx context.Context, stream network.Stream, from streams.Caller) error {
+	var dir string
+	var then protocol.Party
+	var takesPart bool
+	err := s.call(ctx, func() error {
+		e, study := s.findInEpochs(from.Study)
+		if study == nil {
+			return errors.New("the study has been replaced")
+		}
+		dir, then = s.hospital.StudyDir(study.Hash), e.partyOf(s.hospital, from.Party)
+		takesPart = e.book == s.book && study.Approved().Has(e.self)
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	return binding.Serve(stream, dir, from.Party)
+	return binding.Serve(stream, dir, then, takesPart)
 }

@@ -169,7 +169,7 @@ func TestReturningPatientsAreLeftOutOfPrivateStudies(t *testing.T) {
 		}
 		_, err := tables.Add(t.Context(), home, export(0))
 		require.NoError(t, err)
-		require.NoError(t, budget.Bill{Study: "earlier", Charge: privacy.Charge{Rho: privacy.Rho(3, budget.Delta)}}.Pay(home))
+		require.NoError(t, budget.Bill{Study: "earlier", Charge: privacy.Charge{Rho: privacy.Rho(3, budget.Delta)}}.Pay(home, t.TempDir(), budget.Whole()))
 
 		var cohort *budget.Declaration
 		added, err := tables.Import{File: export(170), Admit: func(m *table.Mapping) (err error) {

@@ -158,6 +158,26 @@ func (s *Study) Charge() privacy.Charge {
 	return privacy.Charge{Rho: s.Cost()}
 }
 
+// Spent returns the ρ of the sums in the last state of a private study. If it was stopped, one more may have been revealed. It is the
+// whole cost if the study does not pay sum by sum, or the state is unreadable.
+func (s *Study) Spent(t protocol.Thresholds, state []byte, wasStopped bool) float64 {
+	var known analysis.Known
+	if s.Kind() != Questions || known.UnmarshalBinary(state) != nil {
+		return s.Charge().Rho
+	}
+
+	if !s.Samples() {
+		if noisy, err := s.Noisy(t); err == nil && !wasStopped {
+			return noisy.Spent(known)
+		}
+	} else if network, err := s.WithSampling(s.Questions(), t); err == nil {
+		if rho, next, isSeparate := network.Spent(known); isSeparate {
+			return rho + next // a state that is final has no next sum
+		}
+	}
+	return s.Charge().Rho
+}
+
 // Samples reports whether the study trains a program or a network with differential privacy. All but a regression with adaptive = TRUE
 // use DP-SGD, on secret random samples of the patients.
 func (s *Study) Samples() bool { return s.sampled != nil }

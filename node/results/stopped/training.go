@@ -97,6 +97,21 @@ func (t *Training) IsSettled(v View) bool {
 // IsFinal reports whether every other hospital has confirmed this one's model, which is then never replaced.
 func (t *Training) IsFinal(v View) bool { return t.current().isFinal(v.Others) }
 
+// LastState returns this hospital's state if at most one further sum can have been revealed anywhere: no other hospital that took part has
+// come further, and too few are unheard to have gone on by themselves. It returns nil otherwise, and before the first sum.
+func (t *Training) LastState(v View) ([]byte, error) {
+	l := t.current()
+	if l.Own == nil {
+		return nil, nil
+	}
+	confirmers, thresholds := l.confirmers(), t.Source.Roster.Thresholds()
+	if !v.Others.Within(confirmers) || thresholds.Parties-confirmers.Len()+thresholds.Liars >= thresholds.Quorum() {
+		return nil, nil
+	}
+	at, err := t.Source.Checkpoint(t.dir)
+	return at.State, err
+}
+
 // Lacking returns the hospitals that may fetch the model of a round of training, and have not claimed to have it.
 func (t *Training) Lacking(v View, trained int) protocol.Set {
 	return v.Others.And(v.Readers).Minus(t.current().claimants(func(c claim) bool { return c.Trained >= trained }))

@@ -34,9 +34,16 @@ const (
 // ErrOtherTable reports that a hospital has committed to another snapshot.
 var ErrOtherTable = errors.New("it began with another table or other test patients than it has now, as after restoring an older backup")
 
-// Binding is a keyed hash of a snapshot, followed by a MAC of that hash. The key is specific to the study, so other hospitals can
+// Binding is a keyed hash of a snapshot, a MAC of that hash, and a [Note]. The key is specific to the study, so other hospitals can
 // neither test a guess of the table nor see whether two studies have the same. The MAC keeps them from forging a conflict.
-type Binding [2 * sha256.Size]byte
+type Binding [noteAt + len(Note{})]byte
+
+// Note is what a hospital leaves with the others for itself, in case it is restored. It binds nothing, and must reveal nothing.
+type Note = [16]byte
+
+const noteAt = sha256.Size + 16
+
+func (b Binding) withoutNote() [noteAt]byte { return [noteAt]byte(b[:noteAt]) }
 
 // key is derived from the hospital's identity, which every backup has.
 type key []byte
@@ -52,13 +59,17 @@ func (k key) mac(label string, message []byte) []byte {
 	return mac.Sum(nil)
 }
 
-func (k key) bind(snapshot []byte) Binding {
+func (k key) bind(snapshot []byte, note Note) Binding {
 	hash := k.mac("hash", snapshot)
-	return Binding(slices.Concat(hash, k.mac("authenticate", hash)))
+	return Binding(slices.Concat(hash, k.authenticate(hash), note[:]))
+}
+
+func (k key) authenticate(hash []byte) []byte {
+	return k.mac("authenticate", hash)[:noteAt-sha256.Size]
 }
 
 func (k key) isAuthentic(b Binding) bool {
-	return hmac.Equal(b[sha256.Size:], k.mac("authenticate", b[:sha256.Size]))
+	return hmac.Equal(b[sha256.Size:noteAt], k.authenticate(b[:sha256.Size]))
 }
 
 // Describe returns what must stay the same throughout a study: the snapshot with that hash and, in a training, the draw of test patients.
@@ -79,7 +90,7 @@ func Handle(h *node.Hospital, study protocol.Hash, dir string) (remove func()) {
 	streams.Handle(h.Host, Protocol, streams.ParticipantsOfRequest(h, isThis), func(stream network.Stream, from streams.Caller) {
 		_ = stream.SetDeadline(time.Now().Add(timeout))
 		serving.Go(func() {
-			if err := Serve(stream, dir, from.Party); err != nil {
+			if err := Serve(stream, dir, from.Party, true); err != nil {
 				_ = stream.Reset()
 				return
 			}
@@ -97,11 +108,15 @@ func Handle(h *node.Hospital, study protocol.Hash, dir string) (remove func()) {
 // keeping makes sure that of two concurrent offers only one is stored.
 var keeping sync.Mutex
 
-// Serve reads a member's binding, stores it in the study's folder if it is the first, and replies with the stored one.
-func Serve(stream io.ReadWriter, dir string, from protocol.Party) error {
+// Serve reads a member's binding, stores it in the study's folder if it is the first, and replies with the stored one. A hospital
+// that takes no part in the study, or no longer, only says what it has stored.
+func Serve(stream io.ReadWriter, dir string, from protocol.Party, takesPart bool) error {
 	var offered Binding
 	if _, err := io.ReadFull(stream, offered[:]); err != nil {
 		return err
+	}
+	if !takesPart && offered != (Binding{}) {
+		return errors.New("this hospital takes no part in that study")
 	}
 
 	kept, err := keep(dir, from, offered)

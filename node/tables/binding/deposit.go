@@ -37,14 +37,14 @@ type Depositor struct {
 }
 
 // NewDepositor prepares the binding of a description.
-func NewDepositor(h *node.Hospital, study protocol.Hash, description []byte, participants func() protocol.Set) (*Depositor, error) {
+func NewDepositor(h *node.Hospital, study protocol.Hash, description []byte, note Note, participants func() protocol.Set) (*Depositor, error) {
 	id, err := identity.Load(h.Home)
 	if err != nil {
 		return nil, err
 	}
 
 	key := newKey(id, study)
-	return &Depositor{hospital: h, study: study, participants: participants, key: key, own: key.bind(description)}, nil
+	return &Depositor{hospital: h, study: study, participants: participants, key: key, own: key.bind(description, note)}, nil
 }
 
 // Deposit returns once a majority of the other members keeps the binding. Any two such majorities share a member, whereas two quorums may
@@ -143,7 +143,7 @@ func (d *Depositor) offerToAll(ctx context.Context, peers protocol.Set, b Bindin
 			d.mu.Lock()
 			defer d.mu.Unlock()
 			answers++
-			if kept == d.own {
+			if kept.withoutNote() == d.own.withoutNote() {
 				d.keepers.Add(party)
 			} else if d.key.isAuthentic(kept) {
 				conflict = ErrOtherTable
@@ -153,6 +153,26 @@ func (d *Depositor) offerToAll(ctx context.Context, peers protocol.Set, b Bindin
 
 	asking.Wait()
 	return answers, conflict
+}
+
+// Recover asks some peers for this hospital's binding in a study. It returns who has answered, and the distinct notes that they keep.
+func Recover(ctx context.Context, h *node.Hospital, study protocol.Hash, peers protocol.Set) (answered protocol.Set, notes []Note) {
+	id, err := identity.Load(h.Home)
+	if err != nil {
+		return answered, nil
+	}
+
+	for _, party := range peers.Parties() {
+		kept, err := offer(ctx, h, party, slices.Concat(study[:], make([]byte, len(Binding{}))))
+		if err != nil {
+			continue
+		}
+		answered.Add(party)
+		if note := Note(kept[noteAt:]); newKey(id, study).isAuthentic(kept) && !slices.Contains(notes, note) {
+			notes = append(notes, note)
+		}
+	}
+	return answered, notes
 }
 
 func offer(ctx context.Context, h *node.Hospital, to protocol.Party, request []byte) (kept Binding, err error) {

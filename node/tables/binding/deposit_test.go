@@ -26,7 +26,7 @@ func openKeeper(t *testing.T, f *nodetest.Federation, i int) *node.Hospital {
 }
 
 func depositorOf(t *testing.T, h *node.Hospital, table string) *Depositor {
-	d, err := NewDepositor(h, testStudy, []byte(table), func() protocol.Set { return protocol.AllOf(h.Parties()) })
+	d, err := NewDepositor(h, testStudy, []byte(table), Note{}, func() protocol.Set { return protocol.AllOf(h.Parties()) })
 	require.NoError(t, err)
 	return d
 }

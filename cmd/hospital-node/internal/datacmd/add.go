@@ -92,6 +92,9 @@ func newDataAdd(a *cli.App) *cobra.Command {
 
 // take imports the table. With --new-patients it also declares their cohort, and returns that.
 func (f *dataAddFlags) take(ctx context.Context) (added tables.Added, cohort *budget.Declaration, err error) {
+	// An import removes old snapshots. If this fails, all cohorts pay for a recalled study until its table is imported again.
+	_ = budget.RememberPatients(f.home)
+
 	source := f.source
 	if f.newPatients {
 		source.Admit = func(m *table.Mapping) (err error) {
@@ -200,7 +203,7 @@ func printCohort(a *cli.App, c *budget.Declaration) {
 	if c == nil {
 		return
 	}
-	a.Printf("Cohort %d has %s, and a privacy budget of its own.\n", c.Cohort, words.Count(c.Patients, "new patient"))
+	a.Printf("Cohort %d has %s, and a privacy budget of its own.%s\n", c.Cohort, words.Count(c.Patients, "new patient"), c.Unmatched)
 	if c.Returning > 0 {
 		a.Printf("Private studies leave out %s who returned, or had no identifier.\n", words.Count(c.Returning, "patient"))
 	}

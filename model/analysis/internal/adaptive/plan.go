@@ -93,3 +93,28 @@ func (p Problem) Share(number int) float64 {
 	}
 	return float64(percent) / float64(100*p.sumsOf(s))
 }
+
+// Spent returns the share of ρ that the sums so far have cost.
+func (f Fit) Spent() (share float64) {
+	for number := 1; number < f.Number; number++ {
+		if !f.hasSkipped(f.stageOf(number)) {
+			share += f.Share(number)
+		}
+	}
+	return share
+}
+
+// hasSkipped reports whether the fit has passed a stage without any of its sums.
+func (f Fit) hasSkipped(s stage) bool {
+	switch s {
+	case scalesStage, timesStage:
+		return len(f.numbers) == 0
+	case shapesStage:
+		return f.candidates() == nil
+	case centresStage:
+		return f.shapes == nil
+	case meanStage: // if the attendance has changed in the latest sum, that may have been this one
+		return !f.needsMean() && f.steadySums > 1
+	}
+	return false
+}

@@ -47,6 +47,14 @@ func MechanismOf(m engine.Method) (Mechanism, error) {
 	return nil, nil
 }
 
+// Spent returns the share of a question's budget that the sums of a final state have taken. Only a regression can leave some.
+func Spent(state engine.State) float64 {
+	if state[keySpent] == nil {
+		return 1
+	}
+	return state.Scalar(keySpent)
+}
+
 // tooNoisy is the reason to refuse an answer when the noise is larger than what hides in it.
 const tooNoisy = "too few patients for noise of this strength: ask fewer questions in the study, or allow a larger epsilon"
 
