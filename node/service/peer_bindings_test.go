@@ -38,7 +38,7 @@ func (f *federation) backUp(i int) (restore func()) {
 	return func() {
 		f.end(i)
 		require.NoError(f.t, os.RemoveAll(f.Homes[i]))
-		_, _, err := backup.Restore(&saved, f.Homes[i], key)
+		_, _, err := backup.Restore(bytes.NewReader(saved.Bytes()), f.Homes[i], key)
 		require.NoError(f.t, err)
 		f.start(i)
 	}

@@ -97,6 +97,90 @@ func TestAStoppedTrainingPaysOnlyForItsSums(t *testing.T) {
 	}
 }
 
+// paidAsOthers waits until the fourth hospital has spent what the first has, and up to so much of a training more.
+func (f *federation) paidAsOthers(more float64) {
+	f.t.Helper()
+	want := f.paidShare(0)
+	await.State(f.t, fmt.Sprintf("the restored home has paid %v of a training, and at most %v more", want, more), func() (float64, bool) {
+		got := f.paidShare(3)
+		return got, got >= want-1e-9 && got <= want+more+1e-9
+	})
+}
+
+// declare imports 200 patients, from the one with a number on. Unless that is 0, they are a new cohort.
+func (f *federation) declare(i, first int) {
+	f.t.Helper()
+	text := "patient_id,age,sex\n"
+	for id := first; id < first+200; id++ {
+		text += fmt.Sprintf("p%d,%d,f\n", id, 40+id*id%47)
+	}
+	source := tables.Import{File: filepath.Join(f.t.TempDir(), "table.csv")}
+	require.NoError(f.t, os.WriteFile(source.File, []byte(text), 0o600))
+
+	var cohort *budget.Declaration
+	if first > 0 {
+		source.Admit = func(m *table.Mapping) (err error) {
+			cohort, err = budget.Admit(f.t.Context(), f.Homes[i], m)
+			return err
+		}
+	}
+	added, err := source.Add(f.t.Context(), f.Homes[i])
+	require.NoError(f.t, err)
+	if cohort != nil {
+		require.NoError(f.t, cohort.Record(added.Table.Hash, "Ada"))
+	}
+}
+
+// The fourth hospital declares two cohorts after its backup. The members keep the binding even after the study is over.
+func TestARestoreNeitherChargesNorRefunds(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	for name, c := range map[string]struct {
+		epsilon   float64
+		isStopped bool
+		more      float64 // of a training
+	}{
+		"it ends after its count": {0.05, false, 0},
+		"it is stopped":           {3, true, 0.12},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				f := newBudgetedFederation(t)
+				f.declare(3, 0)
+				restore := f.backUp(3)
+				f.declare(3, 1000)
+				f.declare(3, 2000)
+
+				stalled := func() {}
+				if c.isStopped {
+					stalled = f.stall(1, 2)
+				}
+				f.agree(defaultTraining("net", "", c.epsilon))
+				if stalled(); c.isStopped {
+					f.answer(0, "net", false)
+				}
+				f.until(3, "net", "has ended", func(l Listed) bool { return l.State.Closed() })
+				if share := f.paidShare(0) * privacy.Rho(3, budget.Delta) / privacy.Rho(c.epsilon, budget.Delta); !(share > 0 && share < 0.3) {
+					t.Fatalf("the study has used %v of its budget", share)
+				}
+
+				for range 2 {
+					restore()
+					f.paidAsOthers(c.more)
+					for _, first := range []int{1000, 2000, 3000} {
+						f.declare(3, first)
+						await.State(t, fmt.Sprint("the cohorts pay until the one that was in the study, at ", first), func() (budget.Balance, bool) {
+							b, err := budget.ReadBalance(f.Homes[3])
+							return b, err == nil && (b.Spent > 0) == (first <= 2000) && (b.Unmatched != nil) == (first == 1000)
+						})
+					}
+				}
+			})
+		})
+	}
+}
+
 // The second hospital checks its record before each deal, and crashes between paying and sending. The fourth leaves in mid-training.
 func TestEachStepIsPaidOnceBeforeItLeaves(t *testing.T) {
 	long.SkipIfShort(t)
@@ -111,7 +195,11 @@ func TestEachStepIsPaidOnceBeforeItLeaves(t *testing.T) {
 			f.wait(0, "net", proposal.Finished)
 			f.start(3)
 		}, 0.1, 0.9},
-		"it is restored": {func(_ *federation, restore func()) { restore() }, 1 - 1e-9, 1 + 1e-9},
+		"it is restored": {func(f *federation, restore func()) {
+			restore()
+			f.wait(0, "net", proposal.Finished)
+			f.paidAsOthers(0)
+		}, 0.9, 1 + 1e-9},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -158,26 +246,10 @@ func TestReturningPatientsAreLeftOutOfPrivateStudies(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newBudgetedFederation(t)
 		home := f.Homes[0]
-		export := func(first int) string {
-			text := "patient_id,age,sex\n"
-			for i := first; i < first+200; i++ {
-				text += fmt.Sprintf("p%d,%d,f\n", i, 40+i*i%47)
-			}
-			file := filepath.Join(t.TempDir(), "table.csv")
-			require.NoError(t, os.WriteFile(file, []byte(text), 0o600))
-			return file
-		}
-		_, err := tables.Add(t.Context(), home, export(0))
-		require.NoError(t, err)
-		require.NoError(t, budget.Bill{Study: "earlier", Charge: privacy.Charge{Rho: privacy.Rho(3, budget.Delta)}}.Pay(home, t.TempDir(), budget.Whole()))
-
-		var cohort *budget.Declaration
-		added, err := tables.Import{File: export(170), Admit: func(m *table.Mapping) (err error) {
-			cohort, err = budget.Admit(t.Context(), home, m)
-			return err
-		}}.Add(t.Context(), home)
-		require.NoError(t, err)
-		require.NoError(t, cohort.Record(added.Table.Hash, "Ada"))
+		f.declare(0, 0)
+		earlier := budget.Bill{Study: "earlier", Charge: privacy.Charge{Rho: privacy.Rho(3, budget.Delta)}}
+		require.NoError(t, earlier.Pay(home, t.TempDir(), budget.Whole()))
+		f.declare(0, 170)
 
 		f.trainPrivately("net")
 		f.wait(0, "net", proposal.Finished)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"consilium/internal/test/require"
 	"consilium/model/privacy"
 	"consilium/node/budget"
 	"consilium/node/record"
@@ -43,18 +44,48 @@ func (f *facts) billOf(h *hospital) (b bill) {
 	b.most = f.Spec.Charge()
 
 	// A home cannot pay for a deal that a restore has erased before any other hospital knew of it.
-	isForgotten := false
+	sums := 0
 	for round, at := range own.dealt {
 		isSummed := slices.Contains(f.revealed[round], h.name)
 		b.isDue = b.isDue || isSummed || !h.hasForgotten(at)
-		isForgotten = isForgotten || isSummed && h.hasForgotten(at)
+		if isSummed {
+			sums++
+		}
 	}
 
-	// Questions and a table's training pay sum by sum, and may end early. A home that has forgotten some of their sums has to pay for all.
-	if paysAtOnce := b.most.Steps > 0 || f.Spec.Kind() != study.Questions; b.isDue && (paysAtOnce || isForgotten) {
+	// Questions and a table's training pay sum by sum, and may end early. A restore refunds none of those that were revealed.
+	for _, rho := range own.payments[:min(sums, len(own.payments))] {
+		b.least.Rho = min(b.least.Rho+rho, b.most.Rho)
+	}
+	if paysAtOnce := b.most.Steps > 0 || f.Spec.Kind() != study.Questions; b.isDue && paysAtOnce {
 		b.least = b.most
 	}
 	return b
+}
+
+// notePayments copies from a home's record what the witness cannot see, before a restore erases it.
+func (s *schedule) notePayments(h *hospital) {
+	events, err := record.Outline(h.dir)
+	require.NoError(s.t, err)
+
+	s.ledger.update(func() {
+		for _, f := range s.ledger.studies {
+			own := f.parts[h.name]
+			var payments []float64
+			for _, e := range events {
+				switch {
+				case e.Hash != f.id:
+				case e.Kind == record.Began:
+					own.snapshot = e.Table
+				case e.Charge == record.SumCharge, e.Charge == record.StepCharge:
+					payments = append(payments, e.Rho)
+				}
+			}
+			if own != nil && len(payments) > len(own.payments) {
+				own.payments = payments
+			}
+		}
+	})
 }
 
 // checkCharges compares the record's charges for a study with its bill.
@@ -82,6 +113,7 @@ func (a *audit) checkCharges() {
 
 // auditBudget returns an error unless what a home has spent lies between the totals of its bills.
 func (s *schedule) auditBudget(h *hospital) error {
+	s.notePayments(h)
 	var least, most []privacy.Charge
 	s.ledger.update(func() {
 		for _, f := range s.ledger.studies {
@@ -98,7 +130,7 @@ func (s *schedule) auditBudget(h *hospital) error {
 	if spent < totalRho(least)*(1-rounding) || spent > totalRho(most)*(1+rounding) {
 		return fmt.Errorf("%s has spent ρ = %g of its budget, want %g to %g", h.name, spent, totalRho(least), totalRho(most))
 	}
-	return nil
+	return s.auditCohort(h)
 }
 
 // totalRho adds up charges. With sampled steps among them, it returns the ρ that comes to the same ε.

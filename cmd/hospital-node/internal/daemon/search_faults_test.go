@@ -221,6 +221,7 @@ type savedHome struct {
 	key     *age.HybridIdentity
 	time    time.Time
 	table   export
+	imports int // see cohorts.done
 }
 
 // backUp saves a home, whose node may be running.
@@ -228,6 +229,9 @@ func (s *schedule) backUp(h *hospital) {
 	key, err := age.GenerateHybridIdentity()
 	require.NoError(s.t, err)
 	h.backup = &savedHome{key: key, time: time.Now(), table: h.tables[len(h.tables)-1]}
+	if h.cohorts != nil {
+		h.backup.imports = h.cohorts.done
+	}
 	_, err = backup.Write(&h.backup.archive, h.dir, backup.About{Hospital: h.name, Time: time.Now()}, key.Recipient())
 	require.NoError(s.t, err)
 	s.log(h, "makes a backup", nil)
@@ -242,6 +246,7 @@ func (s *schedule) restore(h *hospital) {
 	h.stop()
 	s.relieve(h, fullDisk)
 	s.relieve(h, strictPolicy)
+	s.notePayments(h)
 	require.NoError(s.t, os.RemoveAll(h.dir))
 	_, _, err := backup.Restore(bytes.NewReader(h.backup.archive.Bytes()), h.dir, h.backup.key)
 	require.NoError(s.t, err)
@@ -258,5 +263,6 @@ func (s *schedule) restore(h *hospital) {
 	s.witness.noteRestore(h.name, h.backup.time)
 	s.repeatUnheardRefusals()
 	s.auditReceipts(h)
+	s.forgetImports(h)
 	s.bringBack(h)
 }

@@ -44,6 +44,9 @@ type facts struct {
 type part struct {
 	yes, no command
 	dealt   map[uint64]time.Time // by round, when its update first left
+
+	snapshot string    // with which it began, if known; see notePayments
+	payments []float64 // for its sums or steps, in their order
 }
 
 // command is an operator's answer. One that has failed, as on a full disk, may still have taken effect.

@@ -36,6 +36,9 @@ type namedAction struct {
 var actions = []namedAction{
 	{"open", 0, (*schedule).openEpisode},
 	{"import", 0, (*schedule).refreshTable},
+	{"open-cohorts", 0, (*schedule).openCohortEpisode},
+	{"declare", 0, (*schedule).declareCohort},
+	{"repeat-imports", 0, (*schedule).repeatImports},
 	{"settle", 0, func(s *schedule, _ *hospital) { s.settle() }},
 
 	{"propose", 2, (*schedule).proposeStudy},
@@ -83,8 +86,12 @@ type planner struct {
 func drawPlan(seed uint64, founders int) plan {
 	p := &planner{random: rand.New(rand.NewPCG(seed, 0)), hospitals: founders + 1} // with the first guest
 	p.victim = p.anybody()
-	for range episodes {
-		p.addEpisode()
+	for episode := range episodes {
+		if episode == 0 && seed%3 == 0 {
+			p.addCohortEpisode()
+		} else {
+			p.addEpisode()
+		}
 	}
 	p.addAftermath()
 	return p.plan
@@ -115,6 +122,20 @@ func (p *planner) addEpisode() {
 		}
 		if step == episodeSteps/2 { // by now studies wait or run, and a backup is older
 			p.add("import", p.victim)
+		}
+		p.add(pick(p.random, urn), p.victim)
+	}
+	p.add("settle", p.victim)
+}
+
+// addCohortEpisode lets one hospital declare cohorts and take part in private studies, and restores it in the second half.
+func (p *planner) addCohortEpisode() {
+	urn := []string{"declare", "declare", "import", "propose-private", "stop", "restart", "cut-line", "repeat-imports"}
+	p.add("open-cohorts", p.victim)
+	for step := range episodeSteps {
+		if step == episodeSteps/2 {
+			p.add("restore", p.victim)
+			urn = append(urn, "restore", "back-up")
 		}
 		p.add(pick(p.random, urn), p.victim)
 	}

@@ -83,6 +83,7 @@ func (s *schedule) drawOutcomeKind() draft {
 type export struct {
 	hash     string
 	rows     int
+	cohort   int            // from 0
 	selected map[string]int // the rows that a study uses if its file contains the key; any other uses all
 
 	since time.Time // when it became the one that studies read
@@ -100,22 +101,41 @@ func (e *export) countUsed(f *facts) int {
 
 // refreshTable imports an export with further patients.
 func (s *schedule) refreshTable(h *hospital) {
+	patients := 80 + 20*len(s.ledger.studies)
+	if h.cohorts != nil {
+		s.addImport(h, cohortImport{patients: min(patients, cohortSize)})
+		return
+	}
+	h.noteImport()
+	s.log(h, fmt.Sprint("imports ", patients, " patients"), s.importTable(h, patients))
+}
+
+func (h *hospital) noteImport() {
 	h.imported = time.Now()
 	h.hasOtherTable = h.hasOtherTable || h.wasRestored() && h.hasExcuse
-	patients := 80 + 20*len(s.ledger.studies)
-	s.log(h, fmt.Sprint("imports ", patients, " patients"), s.importTable(h, patients))
 }
 
 // importTable imports some of the world's patients, in the style of one of its sites. A federation can have more hospitals than the world
 // has sites, so their patients overlap.
 func (s *schedule) importTable(h *hospital, patients int) error {
+	e, text := s.drawExport(h, 0, patients)
+	added, err := tables.Add(s.t.Context(), h.dir, s.desk.put("table.csv", text))
+	if err == nil {
+		e.hash = added.Table.Hash
+		h.useTable(e)
+	}
+	return err
+}
+
+// drawExport returns the first patients of one of a hospital's cohorts.
+func (s *schedule) drawExport(h *hospital, cohort, patients int) (e export, text []byte) {
 	const stagger = 97
 	ages := s.world.Columns[0].Values
-	e := export{rows: min(patients, len(ages)), selected: map[string]int{}}
+	e = export{rows: min(patients, len(ages)), cohort: cohort, selected: map[string]int{}}
 
 	var rows []int
 	for i := range e.rows {
-		row := (stagger*hostOf(h.name) + i) % len(ages)
+		row := (stagger*hostOf(h.name) + cohortSize*cohort + i) % len(ages)
 		rows = append(rows, row)
 		if ages[row] >= 55 {
 			e.selected[subsetQuestion]++
@@ -125,12 +145,7 @@ func (s *schedule) importTable(h *hospital, patients int) error {
 		}
 	}
 
-	added, err := tables.Add(s.t.Context(), h.dir, s.desk.put("table.csv", s.world.Export(hostOf(h.name)%drawn.Hospitals, rows)))
-	if err == nil {
-		e.hash = added.Table.Hash
-		h.useTable(e)
-	}
-	return err
+	return e, s.world.Export(hostOf(h.name)%drawn.Hospitals, rows)
 }
 
 func (h *hospital) useTable(e export) {

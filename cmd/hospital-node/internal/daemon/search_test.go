@@ -25,7 +25,7 @@ import (
 )
 
 // The search draws what operators do and suffer in a year, and judges by what they rely on. This file has the schedule and the operators'
-// decisions. The files search_*_test.go have the plan of events, the studies, the tables, the faults, the changes of members, the
+// decisions. The files search_*_test.go have the plan of events, the studies, the tables, the cohorts, the faults, the changes of members, the
 // ledger of what has happened, and the judgements with their excuses.
 
 const (
@@ -115,6 +115,8 @@ type hospital struct {
 
 	imported      time.Time // of the latest refresh of its table
 	hasOtherTable bool      // a restore has brought back an older table, or was followed by an import before things had settled
+
+	cohorts *cohorts // nil unless it declares any
 
 	tables      []export  // that studies have read in turn, the current one last
 	gaps        []period  // from each backup that was restored to that restore
