@@ -25,7 +25,7 @@ type Model struct {
 	Study      string `json:"study,omitempty"`
 	Title      string `json:"title,omitempty"`
 	Question   string `json:"question"`
-	Date       string `json:"date,omitempty"`       // when it was fitted, as 2026-05-31
+	Date       string `json:"date,omitempty"`       // when the file was written; only up to release 0.18.0
 	Population string `json:"population,omitempty"` // the condition for patients to be in the study
 	Hospitals  int    `json:"hospitals"`
 	Patients   int    `json:"patients"`

@@ -3,6 +3,7 @@ package service
 import (
 	"bytes"
 	"encoding/json"
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"filippo.io/age"
 
+	"consilium/internal/base/durable"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/backup"
@@ -62,6 +64,18 @@ func TestResultsComeFromTheStoredAnswersAlone(t *testing.T) {
 			t.Fatalf("the stored answers are %v, want one file", found)
 		}
 		stored := found[0]
+
+		// A full disk has kept the migration from writing that file.
+		encoded, err := f.Hospital(0).Roster.Encode()
+		require.NoError(t, errors.Join(err, os.WriteFile(filepath.Join(home, node.RosterFile), encoded, 0o600), os.Remove(stored)))
+		makeRoom := durable.SimulateFull(home, func(name string) bool { return strings.Contains(name, results.StoredFile) })
+		for _, isFull := range []bool{true, false} {
+			if _, err := NewClient(home).Results(t.Context(), shown.Hash, ResultsView{}); err != nil || exists(stored) == isFull {
+				t.Errorf("with a full disk: %v, the answers are stored: %v, and the error is %v", isFull, exists(stored), err)
+			}
+			makeRoom()
+		}
+
 		require.NoError(t, os.WriteFile(filepath.Join(filepath.Dir(stored), studyfiles.ResultFile), []byte("{}"), 0o600))
 		require.NoError(t, os.Remove(filepath.Join(folder, "results.json")))
 

@@ -3,7 +3,6 @@ package modelfile
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"consilium/model/analysis"
 	"consilium/model/fitted"
@@ -14,7 +13,8 @@ import (
 // FittedFile returns the name of the file with the model of the question at an index.
 func FittedFile(index int) string { return fmt.Sprintf("model-%d.json", index+1) }
 
-// Fitted returns the model of an answer, labelled with its study, as model-N.json holds it. It returns nil if the answer has none.
+// Fitted returns the model of an answer, labelled with its study, as model-N.json holds it. It returns nil if the answer has none. The
+// file is the same at every hospital, whenever it is written.
 func Fitted(a analysis.Answer, p report.Page) *fitted.Model {
 	if a.Model == nil {
 		return nil
@@ -27,7 +27,6 @@ func Fitted(a analysis.Answer, p report.Page) *fitted.Model {
 	}
 	m.Study = p.Name
 	m.Population = condition(p.Dictionary, p.Population)
-	m.Date = p.When.Format(time.DateOnly)
 	return &m
 }
 

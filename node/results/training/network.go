@@ -2,7 +2,6 @@ package training
 
 import (
 	"errors"
-	"time"
 
 	"consilium/model/analysis"
 	"consilium/model/curve"
@@ -68,7 +67,7 @@ func (s Source) writeNetworks(folder string, at Snapshot) error {
 		return err
 	}
 
-	page := report.Page{Name: s.Study.Name, Population: s.Study.Population, Dictionary: s.Study.Variables(), When: time.Now()}
+	page := report.Page{Name: s.Study.Name, Population: s.Study.Population, Dictionary: s.Study.Variables()}
 	return errors.Join(modelfile.WriteUnfinished(folder, page, networks), modelfile.WriteNetworks(folder, networks),
 		modelfile.WriteOthers(folder, page, networks))
 }

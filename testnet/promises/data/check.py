@@ -324,9 +324,17 @@ def scored(name: str, was: dict | None) -> dict | None:
     return same(was, figures(errors | {key: said.get(key) for key in ("levels", "probabilities")}))
 
 
+LINSPACE = "000080bfdedd5dbfbcbb3bbf999919bfeeeeeebeaaaaaabec8cc4cbe808888bd8288883dcacc4c3eaaaaaa3eeeeeee3e9999193fbbbb3b3fdedd5d3f0000803f"
+
+
 def trained(name, was):
     """The model of a program predicts by that program as it was packed. It computes in float32."""
-    home, study, _ = name.split()
+    home, study, title = name.split()
+    if (RELEASE, title) == ("0.8.0", "scaled"):
+        # Its script computes its "pretrained" weights, and predict rightly refuses others than those that the model was trained with.
+        needs("torch")
+        if python("-c", "import torch; print(torch.linspace(-1, 1, 16).numpy().tobytes().hex())").strip() != LINSPACE:
+            raise Skipped("this PyTorch rounds linspace otherwise than 1.13, and so gives the script other frozen weights")
     now = predicts(was, "--home", home, "--study", study, near=1e-4)
     return now and now + [module for module in ("torch", "PIL") if module in read(programs[name])]
 

@@ -8,14 +8,15 @@ import (
 	"consilium/internal/base/words"
 )
 
-// advisedCommand matches a quoted command that needs a home, after the name of another hospital if that one is to type it.
-var advisedCommand = regexp.MustCompile("(?:(\\S+) can end it with )?`hospital-node (?:study \\w+|data add|data describe --study|data check --show|status|doctor)[^`]*`")
+// advisedCommand matches a quoted command that needs a home, after the name of another hospital if that one is to type it. The
+// word "there" after it also means another hospital.
+var advisedCommand = regexp.MustCompile("(?:(\\S+) can end it with )?`hospital-node (?:study \\w+|data add|data describe --study|data check --show|status|doctor)[^`]*`(?: there\\b)?")
 
 // AddHomeToAdvice completes the commands that a node of a testnet advises. A node leaves out --home, which its hospital sets once,
 // but the user of a testnet has a home for each hospital, side by side.
 func AddHomeToAdvice(text, home string) string {
 	return advisedCommand.ReplaceAllStringFunc(text, func(advice string) string {
-		if strings.Contains(advice, " --home") {
+		if strings.Contains(advice, " --home") || !strings.HasSuffix(advice, "`") {
 			return advice
 		}
 
@@ -38,7 +39,7 @@ func (a *App) completeAdvice(text string) string {
 	}
 
 	return advisedCommand.ReplaceAllStringFunc(text, func(advice string) string {
-		if strings.Contains(advice, " --home") || !strings.HasPrefix(advice, "`") {
+		if strings.Contains(advice, " --home") || !strings.HasPrefix(advice, "`") || !strings.HasSuffix(advice, "`") {
 			return advice
 		}
 		return strings.TrimSuffix(advice, "`") + a.TypedHome() + "`"

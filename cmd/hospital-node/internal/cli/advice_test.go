@@ -17,6 +17,7 @@ func TestAdviceInATestnetNamesTheHomeThatCanFollowIt(t *testing.T) {
 		"end it with `hospital-node study stop a`.":           "end it with `hospital-node study stop a --home net/west`.",
 		"North can end it with `hospital-node study stop a`.": "North can end it with `hospital-node study stop a --home net/north`.",
 		"`hospital-node status --home x`":                     "`hospital-node status --home x`",
+		"Ask for `hospital-node doctor` there":                "Ask for `hospital-node doctor` there",
 		"`hospital-node testnet heal`":                        "`hospital-node testnet heal`",
 	} {
 		if got := (&App{home: "net/west"}).completeAdvice(text); got != want {
@@ -33,7 +34,8 @@ func TestAdviceRepeatsATypedHome(t *testing.T) {
 	for text, want := range map[string]string{
 		"If you agree: `hospital-node study approve a --exact`": "If you agree: `hospital-node study approve a --exact --home bern`",
 		"import it with `hospital-node data add`":               "import it with `hospital-node data add --home bern`",
-		forAnother: forAnother,
+		forAnother:                             forAnother,
+		"Ask for `hospital-node doctor` there": "Ask for `hospital-node doctor` there",
 	} {
 		if got := (&App{home: "bern", isHomeTyped: true}).completeAdvice(text); got != want {
 			t.Errorf("got %q, want %q", got, want)
