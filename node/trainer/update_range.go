@@ -56,15 +56,13 @@ func (t Tensor) hasStudyRange() bool { return t.IsWeight() && t.Range == 0 }
 // summedTensors returns the shared tensors with the ranges that they have in the round after a state.
 func (p *Plan) summedTensors(s state) []Tensor {
 	level := p.level(s)
-	if level == 0 {
-		return p.Tensors
-	}
-
 	tensors := slices.Clone(p.Tensors)
 	for i, t := range tensors {
-		if t.hasStudyRange() {
-			tensors[i].Range = p.wideRange(level)
-			tensors[i].isWidened = true
+		switch {
+		case s.isFaint(i):
+			tensors[i].Range, tensors[i].isWidened = p.wideRange(max(level, 1))/fineness, true
+		case level > 0 && t.hasStudyRange():
+			tensors[i].Range, tensors[i].isWidened = p.wideRange(level), true
 		}
 	}
 	return tensors
