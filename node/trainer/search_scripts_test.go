@@ -29,6 +29,8 @@ import (
 // It cannot see mini-batches, dropout, tables, scalers, absences, privacy, 16-bit weights, GPUs or Lightning, and the refusal of one trait
 // hides the fault of another. A refused script is trained all the same, to see whether it really differs. It is then
 // changed as the refusal advises, and trained again. Every script reads a folder, so each remedy has to do without a table.
+//
+// A wrong result of a script is mended together with a trait in testdata/scripts/traits.py that finds it.
 
 var onlyTraits = flag.String("traits", "", "traits, with commas, that a search plays in place of its own")
 

@@ -7,4 +7,7 @@
 //
 // hospital-node links the package only for simulations. Signatures and boxes are insecure fakes unless the caller provides real
 // ones.
+//
+// A change to the protocol begins with an attack: a test in package protocol, or a script in protocol/testdata/rounds, whose golden output
+// this package's tests rewrite with -update. `hospital-node sim --seed S --runs 1` replays a failing seed.
 package protocoltest

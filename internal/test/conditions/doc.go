@@ -17,4 +17,7 @@
 //	go run ./internal/test/conditions -force guard.go:12:5=false guard.go -- -run TestGuard .
 //
 // The command sees neither a call that could be dropped nor a comparison that is too weak. Those need a break in internal/test/breaks.
+//
+// Each condition that keeps data in, asks for consent, charges ε, or decides whether a study waits or ends needs a test that fails when it
+// is forced. Never delete a check for lack of a test.
 package main

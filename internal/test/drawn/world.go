@@ -3,6 +3,9 @@
 // An episode is a seed and a few named traits, such as an odd header, a decimal comma or a kind of outcome. [Draw] chooses the traits, and
 // [Build] makes their [World]. Each trait has its own random stream, so a failure shrinks by leaving traits out. [World.Fit] gives the
 // model that a study should find. The package shares no code with the reader or the training that it is there to judge.
+//
+// A wrong result of a table is mended together with a trait here, or a check in cmd/hospital-node/search_tables_*_test.go, that finds it.
+// `go test ./cmd/hospital-node -run DrawnTables -v` shrinks each failure to its traits, and counts the refusals and other excuses.
 package drawn
 
 import (

@@ -3,4 +3,6 @@
 //
 // These are necessary conditions, which catch randomness that is constant, public, short or reused. They cannot show that a value is
 // pseudorandom. Command breaks checks that the tests which use them do fail.
+//
+// Sums stay right when secrecy breaks, so code that draws, derives or erases a secret needs such a test, and a break that makes it fail.
 package secrecy

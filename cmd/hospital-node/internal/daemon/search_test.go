@@ -27,6 +27,9 @@ import (
 // The search draws what operators do and suffer in a year, and judges by what they rely on. This file has the schedule and the operators'
 // decisions. The files search_*_test.go have the plan of events, the studies, the tables, the faults, the changes of members, the
 // ledger of what has happened, and the judgements with their excuses.
+//
+// Give a new key of a study its values here, and keep each finding as a fixed test. Run in its folder, the search prints how often it has
+// used each excuse, and a new or wider one needs a fixed test in which it is necessary. Power cuts lose unsynced content, but no file names.
 
 const (
 	episodes       = 2
