@@ -126,7 +126,7 @@ func (p *Plan) jointNormsBlock(s state) block {
 				// As a tensor is, a layer beyond the range is scaled down as a whole.
 				change := delta{before[4*at:][:4*size], t.norms[4*at:][:4*size]}
 				scale := min(share/p.rangeOf(statistic), 1/change.largest()) * p.limitOf(statistic)
-				roundWordPairs(v[2*at:], change, scale, dither)
+				roundWordPairs(v[2*at:], change, scale, false, dither)
 				at += size
 			}
 			return nil

@@ -1,14 +1,12 @@
 package trainer
 
 import (
-	"errors"
 	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model"
 )
 
 // refiningBundle returns a new pack of consilium.fit with two tensors of a size.
@@ -68,9 +66,10 @@ func TestAdamFollowsFaintGradients(t *testing.T) {
 		sizes [][2]float64
 	}{
 		"from the first step":  {minPlainSize, [][2]float64{{0.01, 2e-7}, {0.01, 2e-7}, {0.01, 2e-7}}},
+		"ordinary ones":        {minPlainSize, [][2]float64{{0.01, 1e-4}}},
 		"after none at all":    {minPlainSize, [][2]float64{{0.01, 0}, {0.01, 3e-8}, {0.01, 6e-8}}},
 		"in a small model":     {100, [][2]float64{{0.01, 2e-7}, {0.01, 2e-7}}},
-		"beside a wider range": {minPlainSize, [][2]float64{{1e6, 1e-5}, {1e6, 1e-5}}},
+		"beside a wider range": {minPlainSize, [][2]float64{{1e6, 1e-4}, {1e6, 1e-4}}},
 	} {
 		if got := newFederation(t, torchAdam, refiningBundle(c.size)).adamError(c.sizes...); !(got < 1e-3) {
 			t.Errorf("%s: the error is %.1e of the change", name, got)
@@ -102,30 +101,53 @@ func TestOnlyFaintTensorsTakeTwoWords(t *testing.T) {
 	}
 
 	// A faint tensor has room for a sudden gradient, and takes one word again after it.
-	sizes := [][2]float64{{0.01, 0.001}, {0.01, 1e-6}, {0.01, 0.5}, {0, 0}}
-	if got, want := wordsAfter(torchAdam, sizes...), []float64{1, 1.5, 1, 2}; !slices.Equal(got, want) {
+	sizes := [][2]float64{{0.01, 0.001}, {0.01, 0.001}, {0.01, 1e-6}, {0.01, 0.5}, {0, 0}}
+	if got, want := wordsAfter(torchAdam, sizes...), []float64{2, 1, 1.5, 1, 2}; !slices.Equal(got, want) {
 		t.Errorf("Adam takes %v words a weight, want %v", got, want)
 	}
-	if got, want := wordsAfter(Settings{Optimiser: Momentum}, sizes...), []float64{1, 1, 1, 1}; !slices.Equal(got, want) {
+	if got, want := wordsAfter(Settings{Optimiser: Momentum}, sizes...), []float64{1, 1, 1, 1, 1}; !slices.Equal(got, want) {
 		t.Errorf("momentum takes %v words a weight, want %v", got, want)
 	}
 }
 
-func TestTheCountRevealsOneFlagForATensor(t *testing.T) {
-	f := newFederation(t, torchAdam, refiningBundle(2))
+func TestALargeTensorTakesOneWordInTheFirstStep(t *testing.T) {
+	b := refiningBundle(maxFirstFaint)
+	b.Tensors[0].Shape[0]++
+	f := newFederation(t, torchAdam, b)
 	s, err := f.plan.decodeState(f.state)
 	require.NoError(t, err)
-	flags := f.plan.firstFaintBlock(s)
 
-	for _, values := range [][]float64{{0.001, 0, 0, 0}, {-900, 3, 1e-5, -1e-9}} {
-		v, err := encodeBlocks([]block{flags}, &update{examples: 100, isGradient: true, values: floats(values...)})
-		require.NoError(t, err)
-		if !slices.Equal(v, []int64{0, 1}) {
-			t.Errorf("gradients of %v give %v, want 0 and 1", values, v)
+	require.NoError(t, f.plan.firstFaintBlock().apply(s, nil))
+	if got, want := f.plan.changeBlock(s).length, 3*maxFirstFaint+1; got != want {
+		t.Errorf("got %d words, want %d", got, want)
+	}
+}
+
+// A member who knows a hospital's share of the examples divides the sum by it, and looks for numbers of 24 bits.
+func TestAFineSumDoesNotShowWhoseAValueIs(t *testing.T) {
+	const size = 2000
+	f := newFederation(t, torchAdam, refiningBundle(size/2))
+	random := rand.New(rand.NewPCG(1, 2))
+	f.descendAt(random, [2]float64{1, 1})
+	s, err := f.plan.decodeState(f.state)
+	require.NoError(t, err)
+
+	values := make([]float64, size)
+	for i := range values {
+		values[i] = 1 + random.Float64()
+	}
+	sum, err := encodeBlocks([]block{f.plan.changeBlock(s)}, &update{examples: 77, isGradient: true, values: floats(values...)})
+	require.NoError(t, err)
+
+	tensor := f.plan.summedTensors(s)[0]
+	exactMean(tensor, sum, f.plan.fixedPointUnit(s, s, tensor))(values, 0)
+	near := 0
+	for _, x := range values {
+		if x *= 400.0 / 77; math.Abs(x-float64(float32(x))) < 0x1p-23/20 {
+			near++
 		}
 	}
-
-	if err := flags.apply(s, []int64{5, 0}); !errors.Is(err, model.ErrFalseUpdate) {
-		t.Errorf("five of four hospitals give the error %v", err)
+	if near < size/14 || near > size/7 {
+		t.Errorf("%d of %d values are nearly a float32, want a tenth, as by chance", near, size)
 	}
 }

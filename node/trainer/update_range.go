@@ -60,7 +60,7 @@ func (p *Plan) summedTensors(s state) []Tensor {
 	for i, t := range tensors {
 		switch {
 		case s.isFaint(i):
-			tensors[i].Range, tensors[i].isWidened = p.wideRange(max(level, 1))/fineness, true
+			tensors[i].Range, tensors[i].isWidened, tensors[i].isFaint = p.wideRange(max(level, 1))/fineness, true, true
 		case level > 0 && t.hasStudyRange():
 			tensors[i].Range, tensors[i].isWidened = p.wideRange(level), true
 		}

@@ -52,10 +52,15 @@ func roundWords(out protocol.Vector, change delta, scale float64, dither *rand.C
 }
 
 // roundWordPairs is roundWords for a tensor that takes two words for each value, the low one first.
-func roundWordPairs(out protocol.Vector, change delta, scale float64, dither *rand.ChaCha8) {
+func roundWordPairs(out protocol.Vector, change delta, scale float64, isFaint bool, dither *rand.ChaCha8) {
 	uniform := rand.New(dither)
 	for i := range change.length() {
-		x := float64(change.at(i) * scale)
+		x := change.at(i)
+		if isFaint {
+			x = dequantised(x, uniform.Float64())
+		}
+		x = float64(x * scale)
+
 		rounded := int64(math.Floor(x))
 		if uniform.Float64() < x-math.Floor(x) {
 			rounded++

@@ -48,7 +48,7 @@ def _grow_weights(learner: Learner) -> None:
     """Each weight gets its own factor, since a common one would leave the converged power iteration of a spectral norm at rest."""
     generator = torch.Generator().manual_seed(0)
     for value in learner.parameters():
-        value.data.mul_((GROWTH * (0.5 + torch.rand(value.shape, generator=generator))).to(value.device))
+        value.data.mul_((GROWTH * (0.5 + torch.rand(value.shape, generator=generator, device="cpu"))).to(value.device))
 
 
 def _compare_with_parts(learner: Learner, indices: list[int], is_grown: bool, has_micro_batches: bool) -> list[str]:

@@ -53,7 +53,7 @@ def _perturb(learner: Learner, number: int) -> None:
     generator = torch.Generator().manual_seed(0)
     for value in learner.parameters() if number else ():
         scale = 1 / math.sqrt(value[0].numel() or 1) if value.ndim > 1 and len(value) else 0.5
-        value.data.add_(torch.randn(value.shape, generator=generator).to(value.device, value.dtype), alpha=scale * (-1)**number)
+        value.data.add_(torch.randn(value.shape, generator=generator, device="cpu").to(value.device, value.dtype), alpha=scale * (-1)**number)
 
 
 def _no_means(learner: Learner, examples: Examples, batch: list[int]) -> list[str]:

@@ -34,7 +34,7 @@ def _mixes_batch(learner: Learner, indices: list[int], precision: float, keeps_b
         learner.loss(batch, len(indices))
 
     # A recurrent layer passes values on in one direction only, so each half is kept once.
-    first_half = torch.arange(len(indices)) < len(indices) // 2
+    first_half = torch.arange(len(indices), device="cpu") < len(indices) // 2
     restored = learner.model if keeps_buffers else None
     return any(_depends_on_others(call, kept, precision, restored) for call in calls for kept in (first_half, ~first_half))
 
@@ -45,7 +45,7 @@ def _depends_on_others(call: Call, kept: torch.Tensor, precision: float, restore
             return call.replay(alter)
 
     size = len(kept)
-    rows = torch.where(kept, torch.arange(size), kept.nonzero()[0])
+    rows = torch.where(kept, torch.arange(size, device="cpu"), kept.nonzero()[0])
     altered = replay(lambda x: x[rows] if x.shape[:1] == (size,) else x)
 
     for before, again, after in zip(replay(), replay(), altered):

@@ -84,7 +84,7 @@ def _perturbed(model: torch.nn.Module, deviation: float, generator: torch.Genera
              if value.is_floating_point() and (value.requires_grad or value.ndim < 2)]
     try:
         for value, _ in saved:
-            value.data.add_(torch.randn(value.shape, generator=generator).to(value.device, value.dtype), alpha=deviation)
+            value.data.add_(torch.randn(value.shape, generator=generator, device="cpu").to(value.device, value.dtype), alpha=deviation)
         yield
     finally:
         for value, before in saved:

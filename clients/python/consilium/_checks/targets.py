@@ -65,5 +65,5 @@ def _signature(part: torch.Tensor) -> float:
     """A weighted sum, which also tells one-hot rows apart. It is 0 for a tensor that has none, such as a sparse one."""
     with contextlib.suppress(RuntimeError):
         flat = part.detach().cpu().reshape(-1).double().nan_to_num(-1)
-        return float(flat @ torch.linspace(1, 2, len(flat), dtype=flat.dtype))
+        return float(flat @ torch.linspace(1, 2, len(flat), dtype=flat.dtype, device=flat.device))
     return 0.0

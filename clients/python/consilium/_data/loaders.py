@@ -29,7 +29,7 @@ def is_full_batch(data: Any) -> bool:
 def unwrap(data: Any, name: str) -> Source:
     """name is that of fit's argument."""
     if is_full_batch(data):
-        tensors = [part if isinstance(part, torch.Tensor) else torch.tensor(np.asarray(part)) for part in data]
+        tensors = [part if isinstance(part, torch.Tensor) else torch.tensor(np.asarray(part), device="cpu") for part in data]
         if len(set(map(len, tensors))) > 1:
             raise CannotHonour(f"tensors of different lengths in {name}", "give each a row for every example")
         return Source(TensorDataset(*tensors), is_full_batch=True)

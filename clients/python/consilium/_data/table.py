@@ -42,7 +42,8 @@ class Table:
         self.has_raw_outcome = False  # it is a number that is not scaled at all
         self.rows = len(cells[outcome])
         self.classes: list[str] = self._levels.get(outcome, [])  # none for a number
-        self._labels = {level: torch.tensor(i) for i, level in enumerate(["", *self.classes], -1)}  # a new patient has no outcome yet
+        # A new patient has no outcome yet.
+        self._labels = {level: torch.tensor(i, device="cpu") for i, level in enumerate(["", *self.classes], -1)}
 
     def standardise(self, study: Start) -> None:
         """Asks for the pooled statistics of the numeric variables. A constant one is only centred."""
@@ -104,14 +105,14 @@ class Table:
     def arguments(self, row: int, reader: Reader) -> list[torch.Tensor]:
         numbers = [x for name in self.inputs if name not in self._files for x in self._encode(name, row)]
         files = [reader(self._cells[name][row], name in self._unit_scale) for name in self._files]
-        return files + ([torch.tensor(numbers)] if numbers else [])
+        return files + ([torch.tensor(numbers, device="cpu")] if numbers else [])
 
     def target(self, row: int) -> torch.Tensor:
         """A class is its index among the dictionary's levels, so it is the same at a hospital that lacks other classes."""
         cell = self._cells[self._outcome][row]
         if self.classes:
             return self._labels[cell]
-        return torch.tensor(self._scaled(self._outcome, cell) if cell else math.nan)
+        return torch.tensor(self._scaled(self._outcome, cell) if cell else math.nan, device="cpu")
 
 
 class Rows(torch.utils.data.Dataset):

@@ -64,6 +64,6 @@ def _fingerprints(learner: Learner, examples: Examples, most: int) -> list[list[
             learner.zero_grad()
             (loss.mean * loss.denominator * (examples.sampler.weights[index] if examples.sampler else 1)).backward()
             gradients = [parameter.grad for parameter in learner.parameters()]
-            flat = torch.cat([torch.zeros(0), *(g.to_dense().reshape(-1).float().cpu() for g in gradients if g is not None)])
+            flat = torch.cat([torch.zeros(0, device="cpu"), *(g.to_dense().reshape(-1).float().cpu() for g in gradients if g is not None)])
             found.append([float(flat.norm()), *(float(flat[first::3].sum()) / math.sqrt(len(flat) or 1) for first in range(3))])
     return found

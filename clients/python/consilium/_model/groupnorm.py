@@ -85,7 +85,7 @@ def _normalises_then_applies_children(layer: nn.Module) -> bool:
     layer, random = copy.deepcopy(layer).float().cpu().eval(), torch.Generator().manual_seed(0)
     # axes counts the spatial dimensions of the input. Its values spread widely, to reach the bends of an activation.
     axes = 0 if isinstance(layer, nn.BatchNorm1d) else 3 if isinstance(layer, nn.BatchNorm3d) else 2
-    x = 4 * torch.randn(8, layer.num_features, *[3] * axes, generator=random)
+    x = 4 * torch.randn(8, layer.num_features, *[3] * axes, generator=random, device="cpu")
     try:
         with torch.no_grad():
             plain = nn.functional.batch_norm(x, layer.running_mean, layer.running_var, layer.weight, layer.bias,
