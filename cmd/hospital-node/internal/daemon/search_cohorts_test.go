@@ -40,7 +40,8 @@ func (s *schedule) openCohortEpisode(h *hospital) {
 		pick(s.random, []action{(*schedule).declareCohort, (*schedule).declareCohort, (*schedule).growCohort})(s, h)
 	}
 
-	s.proposePrivateStudy(pick(s.random, s.present()))
+	// A drawn private study often has no patients.
+	s.proposeKind(pick(s.random, s.present()), pick(s.random, []draft{questionsKind, adaptiveKind}).with(draft{"privacy.epsilon": "1.0"}))
 	s.pass(time.Second << s.random.IntN(4))
 }
 

@@ -206,9 +206,13 @@ func (s *schedule) breakProgramFor(h *hospital, how failure, lasts time.Duration
 
 // proposeProgram gives a failing program a study to meet.
 func (s *schedule) proposeProgram(h *hospital) {
-	o := occasion{name: fmt.Sprint("study", len(s.ledger.studies)), rounds: trainingRounds, seed: 1}
 	keys := draft{"scheme": pick(s.random, []string{"'shamir'", "'masked'", "'paillier'"})}
-	text := pick(s.random, []draft{loopKind, fitKind, scriptKind}).with(keys).text(o)
+	s.proposeKind(h, pick(s.random, []draft{loopKind, fitKind, scriptKind}).with(keys))
+}
+
+// proposeKind proposes a study without further keys. Most of the others approve it at once.
+func (s *schedule) proposeKind(h *hospital, kind draft) {
+	text := kind.text(occasion{name: fmt.Sprint("study", len(s.ledger.studies)), rounds: trainingRounds, seed: 1})
 	_, err := s.desk.propose(h.member, text)
 	s.log(h, "proposes "+strings.ReplaceAll(text, "\n", "; "), err)
 	s.pass(200 * time.Millisecond)
