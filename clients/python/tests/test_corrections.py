@@ -206,8 +206,8 @@ class Bodies(unittest.TestCase):
     def test_a_model_that_needs_16_bits_gets_them(self):
         packed, update = study(lambda: consilium.fit(line().bfloat16(), self.YEARS, test=self.YEARS, step=squared_error))
         self.assertEqual((packed["corrections"], update["examples"]), ([], 12))
-        self.assertIn("numbers are rounded", packed["faults"][0])
-        self.assertEqual(faults(line().bfloat16()), "")
+        self.assertIn("numbers are rounded", " ".join(packed["faults"]))
+        self.assertRegex(faults(line().bfloat16()), r"^[^|]*the weights have 16 bits, but the nodes take their steps in float32[^|]*$")
 
     def test_the_scales_of_a_quantised_layer_are_not_summed(self):
         model = line()

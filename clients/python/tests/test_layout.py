@@ -1,5 +1,5 @@
 """The library's layers, its earlier names, and the kinds of its findings."""
-import ast, dataclasses, graphlib, io, os, pathlib, pickle, shutil, subprocess, sys, tempfile, unittest
+import ast, dataclasses, graphlib, io, os, pathlib, pickle, re, shutil, subprocess, sys, tempfile, unittest
 from unittest import mock
 
 import torch
@@ -41,6 +41,14 @@ class Layers(unittest.TestCase):
     def test_there_is_no_circle(self):
         self.assertIn("_node.task", imports()["_node.rounds"])
         graphlib.TopologicalSorter(imports()).prepare()
+
+    def test_every_new_tensor_names_its_device(self):
+        # A script may have called torch.set_default_device.
+        factory = re.compile(r"torch\.(zeros|ones|full|empty|eye|tensor|as_tensor|arange|linspace|rand|randn|randint|randperm)")
+        calls = [(file.name, node) for file in LIBRARY.rglob("*.py") for node in ast.walk(ast.parse(file.read_text("utf-8")))
+                 if isinstance(node, ast.Call) and factory.fullmatch(ast.unparse(node.func))]
+        self.assertGreater(len(calls), 10)
+        self.assertEqual([(name, call.lineno) for name, call in calls if "device" not in [key.arg for key in call.keywords]], [])
 
     def test_an_own_loop_and_the_adapters_need_no_torch(self):
         done = python("import consilium.flower, consilium.nvflare, sys; consilium.run, consilium.load; print('torch' in sys.modules)", LIBRARY.parent)
