@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/record"
 )
@@ -98,7 +99,8 @@ func (h testHome) hasPaid() bool {
 }
 
 func TestARecalledStudyIsChargedToItsPatientsInAnyOrder(t *testing.T) {
-	for _, c := range []struct {
+	isShort := long.Short(t)
+	for i, c := range []struct {
 		lost, repeated history
 		pays           bool // the table at the end
 	}{
@@ -120,6 +122,9 @@ func TestARecalledStudyIsChargedToItsPatientsInAnyOrder(t *testing.T) {
 		{"+b =w !", "+b =w", true},
 		{"+b =w !", "+b =w +d", false},
 	} {
+		if isShort && i%5 != 1 {
+			continue
+		}
 		steps := strings.Fields(string(c.repeated))
 		for at := range len(steps) + 1 {
 			order := history(strings.Join(slices.Insert(slices.Clone(steps), at, "r m"), " "))

@@ -1,11 +1,11 @@
 package daemon
 
 import (
-	"bytes"
 	"fmt"
 	"slices"
 	"time"
 
+	"consilium/internal/test/drawn"
 	"consilium/model/privacy"
 	"consilium/model/table"
 	"consilium/node/budget"
@@ -92,7 +92,7 @@ func (s *schedule) repeatImports(h *hospital) {
 
 func (s *schedule) importCohort(h *hospital, i cohortImport) error {
 	e, text := s.drawExport(h, i.cohort, i.patients)
-	source := tables.Import{File: s.desk.put("table.csv", withIdentifiers(text, cohortSize*i.cohort))}
+	source := tables.Import{File: s.desk.put("table.csv", text)}
 	var declaration *budget.Declaration
 	if i.isNew {
 		source.Admit = func(m *table.Mapping) (err error) {
@@ -114,21 +114,15 @@ func (s *schedule) importCohort(h *hospital, i cohortImport) error {
 	return declaration.Record(e.hash, "Ada")
 }
 
-// withIdentifiers adds a first column to an export, which numbers its patients.
-func withIdentifiers(export []byte, first int) (text []byte) {
-	separator := ","
-	if bytes.Contains(export, []byte("\t")) {
-		separator = "\t"
+// withIdentifiers returns a world with a further column, which identifies its patients.
+func withIdentifiers(w drawn.World) *drawn.World {
+	ids := &drawn.Column{Header: "patient_id", Role: drawn.Other}
+	for row := range w.Columns[0].Values {
+		ids.Levels = append(ids.Levels, fmt.Sprint("p", row))
+		ids.Values = append(ids.Values, float64(row))
 	}
-	for line := range bytes.Lines(export) {
-		id := fmt.Sprint("p", first)
-		if text == nil {
-			id = "patient_id"
-		}
-		text = append(append(text, id+separator...), line...)
-		first++
-	}
-	return text
+	w.Columns = append(slices.Clip(w.Columns), ids)
+	return &w
 }
 
 // auditCohort checks the budget of a hospital's current patients, once its imports have been repeated. It has to count every study of

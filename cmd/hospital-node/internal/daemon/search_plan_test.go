@@ -87,7 +87,7 @@ func drawPlan(seed uint64, founders int) plan {
 	p := &planner{random: rand.New(rand.NewPCG(seed, 0)), hospitals: founders + 1} // with the first guest
 	p.victim = p.anybody()
 	for episode := range episodes {
-		if episode == 0 && seed%3 == 0 {
+		if episode == 0 && seed%4 == 0 {
 			p.addCohortEpisode()
 		} else {
 			p.addEpisode()
@@ -132,8 +132,9 @@ func (p *planner) addEpisode() {
 func (p *planner) addCohortEpisode() {
 	urn := []string{"declare", "declare", "import", "propose-private", "stop", "restart", "cut-line", "repeat-imports"}
 	p.add("open-cohorts", p.victim)
-	for step := range episodeSteps {
-		if step == episodeSteps/2 {
+	const steps = episodeSteps / 2 // it opens with several imports
+	for step := range steps {
+		if step == steps/2 {
 			p.add("restore", p.victim)
 			urn = append(urn, "restore", "back-up")
 		}

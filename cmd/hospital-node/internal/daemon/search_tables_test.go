@@ -145,7 +145,11 @@ func (s *schedule) drawExport(h *hospital, cohort, patients int) (e export, text
 		}
 	}
 
-	return e, s.world.Export(hostOf(h.name)%drawn.Hospitals, rows)
+	world := s.world
+	if h.cohorts != nil {
+		world = withIdentifiers(*world)
+	}
+	return e, world.Export(hostOf(h.name)%drawn.Hospitals, rows)
 }
 
 func (h *hospital) useTable(e export) {
