@@ -91,7 +91,8 @@ func TestAnOpenTrainingOfRevision4EndsWithWhatItHasPaid(t *testing.T) {
 			old := s.book.Studies()[0]
 			dir := s.hospital.StudyDir(old.Hash)
 			bill := budget.Bill{Study: old.Name, Hash: old.ID.String(), Charge: old.Spec.Charge()}
-			return errors.Join(os.MkdirAll(dir, 0o700), bill.Pay(f.Homes[0], dir, budget.Reservation("h1")), bill.Pay(f.Homes[0], dir, budget.Step(1, paid)),
+			return errors.Join(os.MkdirAll(dir, 0o700), bill.Pay(f.Homes[0], dir, budget.Reservation("h1")),
+				bill.Pay(f.Homes[0], dir, budget.Step(1, paid)),
 				s.signer.declare(proposal.Statement{Study: old.ID, Stage: proposal.Began}, ""))
 		}))
 

@@ -10,7 +10,8 @@ import (
 
 // advisedCommand matches a quoted command that needs a home, after the name of another hospital if that one is to type it. The
 // word "there" after it also means another hospital.
-var advisedCommand = regexp.MustCompile("(?:(\\S+) can end it with )?`hospital-node (?:study \\w+|data add|data describe --study|data check --show|status|doctor)[^`]*`(?: there\\b)?")
+var advisedCommand = regexp.MustCompile("(?:(\\S+) can end it with )?" +
+	"`hospital-node (?:study \\w+|data add|data describe --study|data check --show|status|doctor)[^`]*`(?: there\\b)?")
 
 // AddHomeToAdvice completes the commands that a node of a testnet advises. A node leaves out --home, which its hospital sets once,
 // but the user of a testnet has a home for each hospital, side by side.
