@@ -206,9 +206,13 @@ func (s *schedule) breakProgramFor(h *hospital, how failure, lasts time.Duration
 
 // proposeProgram gives a failing program a study to meet.
 func (s *schedule) proposeProgram(h *hospital) {
-	o := occasion{name: fmt.Sprint("study", len(s.ledger.studies)), rounds: trainingRounds, seed: 1}
 	keys := draft{"scheme": pick(s.random, []string{"'shamir'", "'masked'", "'paillier'"})}
-	text := pick(s.random, []draft{loopKind, fitKind, scriptKind}).with(keys).text(o)
+	s.proposeKind(h, pick(s.random, []draft{loopKind, fitKind, scriptKind}).with(keys))
+}
+
+// proposeKind proposes a study without further keys. Most of the others approve it at once.
+func (s *schedule) proposeKind(h *hospital, kind draft) {
+	text := kind.text(occasion{name: fmt.Sprint("study", len(s.ledger.studies)), rounds: trainingRounds, seed: 1})
 	_, err := s.desk.propose(h.member, text)
 	s.log(h, "proposes "+strings.ReplaceAll(text, "\n", "; "), err)
 	s.pass(200 * time.Millisecond)
@@ -221,6 +225,7 @@ type savedHome struct {
 	key     *age.HybridIdentity
 	time    time.Time
 	table   export
+	imports int // see cohorts.done
 }
 
 // backUp saves a home, whose node may be running.
@@ -228,6 +233,9 @@ func (s *schedule) backUp(h *hospital) {
 	key, err := age.GenerateHybridIdentity()
 	require.NoError(s.t, err)
 	h.backup = &savedHome{key: key, time: time.Now(), table: h.tables[len(h.tables)-1]}
+	if h.cohorts != nil {
+		h.backup.imports = h.cohorts.done
+	}
 	_, err = backup.Write(&h.backup.archive, h.dir, backup.About{Hospital: h.name, Time: time.Now()}, key.Recipient())
 	require.NoError(s.t, err)
 	s.log(h, "makes a backup", nil)
@@ -242,6 +250,7 @@ func (s *schedule) restore(h *hospital) {
 	h.stop()
 	s.relieve(h, fullDisk)
 	s.relieve(h, strictPolicy)
+	s.notePayments(h)
 	require.NoError(s.t, os.RemoveAll(h.dir))
 	_, _, err := backup.Restore(bytes.NewReader(h.backup.archive.Bytes()), h.dir, h.backup.key)
 	require.NoError(s.t, err)
@@ -258,5 +267,6 @@ func (s *schedule) restore(h *hospital) {
 	s.witness.noteRestore(h.name, h.backup.time)
 	s.repeatUnheardRefusals()
 	s.auditReceipts(h)
+	s.forgetImports(h)
 	s.bringBack(h)
 }
