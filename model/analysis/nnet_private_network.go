@@ -132,6 +132,14 @@ func (n *PrivateNetwork) PrivateStep(known Known) (number, lastSet int, err erro
 	return n.training.Position(n.state(known))
 }
 
+// Purpose says what the sum with the number of a PrivateStep gives, under adaptive = TRUE, and if it prepares the training, how many do.
+func (n *PrivateNetwork) Purpose(number int) (gives string, preparations int) {
+	if n.training.Adaptive == nil {
+		return "", 0
+	}
+	return n.training.Adaptive.Purpose(number)
+}
+
 // Take returns what is known after a noisy sum.
 func (n *PrivateNetwork) Take(known Known, sum []int64) (Known, error) {
 	next, err := n.training.Take(n.state(known), sum)

@@ -15,7 +15,7 @@ const (
 	chartLeft, chartRight = 46.0, 328.0 // of a chart that is 340 wide
 	chartTop, chartBottom = 8.0, 178.0
 
-	gridWidth            = 700 // of the attendance grid in a report
+	gridWidth            = 400 // of the attendance grid in a report
 	gridLeft, gridMargin = 110.0, 12.0
 	gridRow              = 24.0
 

@@ -72,7 +72,7 @@ func (r Report) cutoffTable() *table {
 	for _, c := range r.Cutoffs {
 		name := fmt.Sprint("above group ", c.Group)
 		if c.Risk > 0 {
-			name = fmt.Sprintf("above %.4g %%", 100*c.Risk)
+			name = "above " + formatRisk(c.Risk)
 		}
 		if c.Metric != "" {
 			name = "outcome " + outcomeOf(c.Metric) + " " + name
@@ -80,6 +80,12 @@ func (r Report) cutoffTable() *table {
 		t.Rows = append(t.Rows, []string{name, percent(c.Sensitivity), percent(c.Specificity), percent(c.PPV), percent(c.NPV)})
 	}
 	return t
+}
+
+// formatRisk writes a percentage with one decimal, or with as many as give its distance from 0 or 100 two digits.
+func formatRisk(risk float64) string {
+	distance := max(100*min(risk, 1-risk), 1e-6)
+	return fmt.Sprintf("%.*f %%", max(1, 1-int(math.Floor(math.Log10(distance)))), 100*risk)
 }
 
 // outcomeOf returns the number in the name of one of several AUCs.

@@ -34,7 +34,7 @@ type Input struct {
 	Variable *table.Variable
 	Points   []Point
 	Apart    []Point // the values that lie on no axis, if the model has columns for them: heaps, unlisted texts and a gap
-	Size     float64 // the range of the predictions: of the class that varies most, or of the log hazard ratio
+	Size     float64 // the range of the predictions, on the scale of link; of several classes, the largest
 
 	sizeOfValues float64 // the same without a gap
 }
@@ -131,14 +131,30 @@ func vary(whole *fitted.Model, v *table.Variable) Input {
 func (in Input) size(scale fitted.Scale) (size float64) {
 	for output := range in.Points[0].Predictions {
 		low, high := in.extremes(output)
-		if scale == fitted.Hazard {
-			low, high = math.Log(low), math.Log(high)
+		if low > high { // the model gives no prediction
+			continue
 		}
-		if high-low > size {
-			size = high - low
+		if span := link(scale, high) - link(scale, low); span > size {
+			size = span
 		}
 	}
 	return size
+}
+
+// minRisk is the distance from 0 and 1 below which probabilities are not told apart.
+const minRisk = 1e-5
+
+// link maps a prediction to the scale on which effects are compared and drawn. As a difference of probabilities, an effect would vanish
+// wherever the typical patient's risk is small.
+func link(scale fitted.Scale, y float64) float64 {
+	switch scale {
+	case fitted.Hazard:
+		return math.Log(y)
+	case fitted.Probability:
+		y = min(max(y, minRisk), 1-minRisk)
+		return math.Log(y / (1 - y))
+	}
+	return y
 }
 
 // extremes returns the least and the greatest prediction of one output.

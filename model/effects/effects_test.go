@@ -132,3 +132,18 @@ func TestOnlyPlainInputsHaveEffects(t *testing.T) {
 		}
 	}
 }
+
+// The typical patient's risk is 0.1 %, so as probabilities x0 would hardly leave the axis, beside x1, which reaches 50 %.
+func TestAnEffectOnASmallRiskIsVisible(t *testing.T) {
+	a := drawAnswer(fitted.Probability, 2)
+	a.Model.Network.Weights = []float64{-7, 0, 0, 1, 3.5, 0}
+	e := Of(a)
+
+	y, points := e.commonAxis(), e.Inputs[1].Points
+	if rise := y.place(points[0].Predictions[0]) - y.place(points[len(points)-1].Predictions[0]); !(rise >= 20) {
+		t.Errorf("%s rises by %v of 100 pixels, want at least 20", e.Inputs[1].Variable.Name, rise)
+	}
+	if ticks := y.ticks(0); len(ticks) < 3 {
+		t.Errorf("the axis has the ticks %v", ticks)
+	}
+}

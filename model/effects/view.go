@@ -104,7 +104,7 @@ func (e *Effects) describePrediction(d *table.Dictionary) string {
 
 	switch {
 	case e.model.Scale == fitted.Probability:
-		return "probability of " + outcome.String()
+		return "probability of " + outcome.String() + ", on a scale of log odds"
 	case e.model.Scale == fitted.Class:
 		return "probability of each class of " + outcome.String()
 	case e.model.Scale == fitted.Hazard:
@@ -126,9 +126,10 @@ func (e *Effects) isProbability() bool {
 	return e.model.Scale == fitted.Probability || e.model.Scale == fitted.Class
 }
 
-// commonAxis covers all predictions. That of a probability begins at 0, so that a weak model looks weak.
+// commonAxis covers all predictions. That of a risk spans at least a ninefold change in the odds, and that of classes begins at 0, so that
+// a weak model looks weak.
 func (e *Effects) commonAxis() axis {
-	y := axis{low: math.Inf(1), high: math.Inf(-1), from: bottom, to: top, isLog: e.model.Scale == fitted.Hazard}
+	y := axis{low: math.Inf(1), high: math.Inf(-1), from: bottom, to: top, scale: e.model.Scale}
 	for _, in := range e.Inputs {
 		for output := range in.Points[0].Predictions {
 			low, high := in.extremes(output)
@@ -136,7 +137,12 @@ func (e *Effects) commonAxis() axis {
 		}
 	}
 
-	if e.isProbability() {
+	switch e.model.Scale {
+	case fitted.Probability:
+		centre := (link(y.scale, y.low) + link(y.scale, y.high)) / 2
+		y.low = min(y.low, 1/(1+3*math.Exp(-centre)))
+		y.high = max(y.high, 1/(1+math.Exp(-centre)/3))
+	case fitted.Class:
 		y.low = 0
 	}
 	return y
@@ -146,6 +152,8 @@ func (e *Effects) formatPrediction(y float64) string {
 	switch {
 	case math.IsNaN(y):
 		return "no prediction"
+	case e.isProbability() && y > 0.99:
+		return words.Significant(100*y, 3) + " %"
 	case e.isProbability():
 		return words.Significant(100*y, 2) + " %"
 	}

@@ -82,7 +82,7 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 		s.ID = fmt.Sprintf("answer-%d", i+1)
 		view.Sections = append(view.Sections, s)
 		if summary := Summary(a); summary != nil {
-			view.Summaries = append(view.Summaries, summary)
+			view.Summaries = append(view.Summaries, append(summary, p.omissions(i+1)...))
 		}
 	}
 	view.Short = inShort(shown, p.Dictionary)
@@ -102,6 +102,16 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 		return nil, fmt.Errorf("write the page of %s: %w", p.Name, err)
 	}
 	return b.Bytes(), nil
+}
+
+// omissions names the hospitals that the network of a question, numbered from 1, or its figures lack.
+func (p Page) omissions(question int) []string {
+	for _, r := range p.Trainings {
+		if r.Question == question {
+			return r.Omissions()
+		}
+	}
+	return nil
 }
 
 // about says whose patients they are, and when the question was asked.

@@ -93,8 +93,9 @@ type Progress struct {
 
 	Waited map[protocol.Party]time.Duration // with Finished: how long the round has waited here for each hospital
 
-	TrainingRound int // as Step.Trains
-	Smallest      int // minimum number of hospitals that the study and this step demand of a sum; the roster may demand more
+	Purpose       Purpose // as in Step
+	TrainingRound int     // as Step.Trains
+	Smallest      int     // minimum number of hospitals that the study and this step demand of a sum; the roster may demand more
 }
 
 // RoundReport describes a finished round. It holds nothing that the protocol has not revealed to all hospitals.

@@ -235,6 +235,7 @@ func (n *Node) Progress() Progress { return *n.progress.Load() }
 // report publishes a step to Progress and Config.Progress.
 func (n *Node) report(p Progress) {
 	p.TrainingRound = n.step.Trains
+	p.Purpose = n.step.Purpose
 	p.Dealt = n.dealt
 	p.Smallest = n.study.smallestSet(n.step)
 	if n.step.IsOptional() { // the study continues without this sum

@@ -30,6 +30,12 @@ type Step struct {
 	Terms
 }
 
+// Purpose says what a sum is for. It is zero if the Work does not say.
+type Purpose struct {
+	Gives      string // such as "the number of patients"
+	Number, Of int    // among the sums that prepare a training; Of is 0 for any other sum
+}
+
 // Terms are the special conditions of a sum. They are zero for an ordinary one.
 type Terms struct {
 	// Charged numbers the sums of a private training from 1, in their order. A hospital contributes to each at most once: see stepMark.
@@ -39,6 +45,8 @@ type Terms struct {
 	LastSet int
 	// Skippable marks a charged step that Work.Apply passes over if it gets nil: see skipOpenedStep.
 	Skippable bool
+
+	Purpose Purpose // only for people
 
 	Wraps bool // values are words of 32 bits, and are summed modulo 2³²; see protocol.Description
 

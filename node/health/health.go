@@ -74,6 +74,17 @@ type Sum struct {
 // IsStalled reports whether the study stands still at this hospital. r may be nil.
 func (r *Report) IsStalled() bool { return r != nil && !r.StalledSince.IsZero() }
 
+// IsFailingHere reports whether this hospital follows the study but has no updates. r may be nil.
+func (r *Report) IsFailingHere() bool { return r != nil && !r.NoUpdateSince.IsZero() }
+
+// Absent returns the awaited hospitals that are offline. The round waits for them, whether or not a deadline will end that. r may be nil.
+func (r *Report) Absent() (names []string) {
+	if r == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(r.Awaited)), func(name string) bool { return r.Awaited[name] != Offline })
+}
+
 // Age returns "The last sum was 4 minutes ago."
 func (r *Report) Age(now time.Time) string {
 	if r.LastSum.IsZero() {
@@ -96,10 +107,18 @@ func (r *Report) Reasons() (sentences []string) {
 	return sentences
 }
 
+// Predicate completes a sentence that begins with a study that is not stalled, as in "is waiting for Dresden".
+func (r *Report) Predicate() string {
+	if absent := r.Absent(); len(absent) > 0 {
+		return "is waiting for " + words.And(words.Names(absent))
+	}
+	return "is " + string(r.Stage)
+}
+
 // Summary joins Age and Reasons, and says so if this hospital's own updates are failing.
 func (r *Report) Summary(now time.Time) string {
 	text := strings.Join(append([]string{r.Age(now)}, r.Reasons()...), " ")
-	if !r.NoUpdateSince.IsZero() {
+	if r.IsFailingHere() {
 		text += " This hospital cannot compute its own part at present."
 	}
 	return text

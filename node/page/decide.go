@@ -111,7 +111,7 @@ func (p *Server) askForReason(w http.ResponseWriter, r *http.Request, who visito
 	if err != nil {
 		return err
 	}
-	if f.State.Closed() || f.Mine == "no" {
+	if f.State.Closed() || f.Mine == "no" || who.ReadOnly {
 		http.Redirect(w, r, "/studies/"+f.Hash, http.StatusSeeOther)
 		return nil
 	}

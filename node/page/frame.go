@@ -59,7 +59,7 @@ func (p *Server) write(w http.ResponseWriter, view string, f frame, body any) er
 		}
 		f.Version = p.version(all)
 		f.Warning = describeHome(p.hospital.Home)
-		f.Waiting = len(slices.DeleteFunc(all, func(l service.Listed) bool { return !p.canDecide(l) }))
+		f.Waiting = len(slices.DeleteFunc(all, func(l service.Listed) bool { return !l.AwaitsDecision() }))
 	}
 
 	// Both templates are rendered into memory, so that an error leaves no half-written page.
@@ -116,18 +116,6 @@ func replaceControls(html []byte) []byte {
 		}
 		return r
 	}, html)
-}
-
-// awaitsDecision reports whether a study still awaits this hospital's decision.
-func awaitsDecision(l service.Listed) bool { return (l.Mine == "" || l.Held) && !l.State.Closed() }
-
-// canDecide reports whether a study awaits the approver, and not the data team or a larger budget.
-func (p *Server) canDecide(l service.Listed) bool {
-	if !awaitsDecision(l) {
-		return false
-	}
-	f, err := p.service.Read(p.hospital.Life(), l.Hash, "")
-	return err != nil || f.OverBudget == "" && len(f.Reasons) == 0
 }
 
 // sentence ends a text with a full stop.

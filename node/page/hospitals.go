@@ -91,7 +91,7 @@ func (p *Server) hospitals(w http.ResponseWriter, r *http.Request, who visitor) 
 	title := "All other hospitals are connected."
 	if away != nil {
 		title = words.And(away) + " cannot be reached."
-	} else if isFailingHere(status.Health) {
+	} else if status.Health.IsFailingHere() {
 		title = "All are connected, but " + p.ownName() + " cannot compute its part."
 	} else if status.Health.IsStalled() {
 		title = "All are connected, but a study is held up."
@@ -131,7 +131,7 @@ func roundTripText(ms float64) string {
 	return fmt.Sprintf("%.0f ms", ms)
 }
 
-func sinceText(t time.Time) string { return t.Local().Format("2 January, 15:04") }
+func sinceText(t time.Time) string { return t.UTC().Format("2 January, 15:04 UTC") }
 
 // addHealth adds what the running study has seen of the member. h is nil if no study runs.
 func (m *memberView) addHealth(name string, h *health.Report) {
@@ -147,8 +147,8 @@ func (m *memberView) addHealth(name string, h *health.Report) {
 		return
 	}
 	m.LastSumAt = sinceText(sum.At)
-	if at := sum.At.Local(); at.Format(time.DateOnly) == time.Now().Format(time.DateOnly) {
-		m.LastSumAt = at.Format("at 15:04")
+	if at := sum.At.UTC(); at.Format(time.DateOnly) == time.Now().UTC().Format(time.DateOnly) {
+		m.LastSumAt = at.Format("at 15:04 UTC")
 	}
 	if sum.TrainingRound > 0 {
 		m.LastSum = fmt.Sprintf("Round %d", sum.TrainingRound)
@@ -160,7 +160,7 @@ func consequences(all []service.Listed, away []string, now time.Time) (lines []s
 	advice := "You do not have to do anything."
 	for _, l := range all {
 		switch {
-		case isHeldUp(l), isFailingHere(l.Health):
+		case l.IsHeldUp(), l.Health.IsFailingHere():
 			lines = append(lines, fmt.Sprintf("“%s”. %s", l.Called(), sentence(l.Now)))
 			if l.Health != nil {
 				lines = append(lines, l.Health.Summary(now))
@@ -173,6 +173,9 @@ func consequences(all []service.Listed, away []string, now time.Time) (lines []s
 			lines = append(lines, fmt.Sprintf("“%s” still awaits decisions, and will then wait for %s.", l.Called(), words.And(away)))
 		case l.State == proposal.Waiting && away != nil:
 			lines = append(lines, fmt.Sprintf("“%s” waits until its hospitals are connected.", l.Called()))
+		case l.State == proposal.Running && !l.Advances():
+			lines = append(lines, fmt.Sprintf("“%s” %s.", l.Called(), l.Predicate()), l.Health.Summary(now))
+			advice = "If it does not go on within a few minutes, write to the technical contacts there."
 		case l.State == proposal.Running && away != nil:
 			lines = append(lines, fmt.Sprintf("“%s” goes on without %s.", l.Called(), words.And(away)))
 			if l.Health != nil {
@@ -200,12 +203,10 @@ func undecided(l service.Listed, among []string) (names []string) {
 	return names
 }
 
-func isHeldUp(l service.Listed) bool { return l.Paused != nil || l.Health.IsStalled() }
-
 // adviceOn says whom to ask about a study that is held up. h may be nil.
 func adviceOn(h *health.Report) string {
 	if h != nil {
-		if h.Failure != "" || !h.NoUpdateSince.IsZero() || len(h.Awaited) == 0 {
+		if h.Failure != "" || h.IsFailingHere() || len(h.Awaited) == 0 {
 			return "Please tell your own technical contact."
 		}
 		for _, reason := range h.Awaited {

@@ -81,6 +81,23 @@ func TestAStandstillIsNeverReassuring(t *testing.T) {
 	}
 }
 
+// Three of four hospitals are online, so the study is not paused, and it is too early to call it stalled.
+func TestAWaitForAnAbsentHospitalIsNamed(t *testing.T) {
+	l := service.Listed{Name: "pilot", State: proposal.Running}
+	l.Health = &health.Report{Stage: health.Running, Awaited: map[string]health.Reason{"bern": health.Training, "dresden": health.Offline}}
+
+	text := strings.Join(consequences([]service.Listed{l}, []string{"Dresden"}, time.Now()), " ")
+	wantAll(t, text, "“pilot” is waiting for Dresden.", "technical contacts")
+	same(t, strings.Contains(text, "goes on without") || strings.Contains(text, "not have to do"), false)
+	same(t, nowView{Running: []runningLine{{Title: "pilot", Progress: new(Server).progress(l, nil)}}}.sentence(), "pilot is waiting for Dresden.")
+}
+
+func TestAllTimesAreInOneNamedZone(t *testing.T) {
+	restart := time.Date(2027, 1, 9, 15, 15, 0, 0, time.FixedZone("CET", 3600))
+	same(t, sinceText(restart), "9 January, 14:15 UTC")
+	same(t, stamp(restart), "9 January 2027, 14:15 UTC")
+}
+
 func TestTheFrontPageNamesTheMembersThatCannotBeReached(t *testing.T) {
 	h := newHouse(t, Settings{}) // in which only the first two of four members run
 	cookie := h.signIn(h.invite("Anna Weber", true))

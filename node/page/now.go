@@ -11,8 +11,8 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/curve"
+	"consilium/model/privacy"
 	"consilium/node/budget"
-	"consilium/node/health"
 	"consilium/node/results/resultdir"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
@@ -26,9 +26,8 @@ type nowView struct {
 	Next     []studyLine
 	Finished []studyLine
 	Ended    []studyLine // recent studies that were rejected or stopped
-	Team     []studyLine // studies that the table does not fit yet, which the data team has to mend
-	Dear     []studyLine // studies that the privacy budget does not cover
-	Budget   string      // what is spent of it, and what remains
+	Changed  string      // what is wrong with the record
+	Budget   []string    // what is spent of it, and what remains
 	Ceremony []string    // how far the making of a joint key is
 	Away     string      // the members that this node cannot reach
 	Any      bool
@@ -37,7 +36,7 @@ type nowView struct {
 type waitingView struct {
 	ID, Title, By, Purpose string
 	Uses                   string // how many patients
-	Points                 string // how many risks the approver has to weigh
+	Caution                string // what keeps it from an approval, or that there are risks to weigh
 }
 
 type runningLine struct {
@@ -56,29 +55,18 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 	}
 	v := nowView{Hospital: p.ownName(), ReadOnly: who.ReadOnly, Any: len(all) > 0, Ceremony: p.ceremony(), Away: words.And(p.unreachable())}
 	v.Budget = p.describeBudget()
+	v.Changed = p.checkRecord()
 	for i, line := range linesOf(all) {
 		l := all[i]
 		switch {
-		case awaitsDecision(l):
+		case l.AwaitsDecision():
 			f, err := p.service.Read(r.Context(), l.Hash, "")
 			if err != nil {
 				return err
 			}
-
-			switch {
-			case f.OverBudget != "":
-				v.Dear = append(v.Dear, line)
-			case len(f.Reasons) > 0:
-				v.Team = append(v.Team, line)
-			default:
-				v.Waiting = append(v.Waiting, p.waiting(f))
-			}
+			v.Waiting = append(v.Waiting, p.waiting(f))
 		case l.State == proposal.Running:
-			f, err := p.service.Read(r.Context(), l.Hash, "")
-			if err != nil {
-				return err
-			}
-			v.Running = append(v.Running, runningLine{l.Hash, line.Title, p.progress(f.Listed, p.training(r.Context(), f.Listed))})
+			v.Running = append(v.Running, runningLine{l.Hash, line.Title, p.progress(l, p.training(r.Context(), l))})
 		case l.State == proposal.Finished:
 			if ended := resultdir.ReadAbout(l.Results).Ended; sameMonth(ended, time.Now()) {
 				line.Day = day(ended)
@@ -93,12 +81,18 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 	return p.write(w, "now", frame{Title: v.sentence(), Tab: "now", Who: who}, v)
 }
 
-func (p *Server) describeBudget() string {
+// describeBudget returns paragraphs on the privacy budget. The share is that of ρ, as in a study's approval text.
+func (p *Server) describeBudget() []string {
 	balance, err := budget.ReadBalance(p.hospital.Home)
-	if err != nil {
-		return "It cannot be read. Your data team finds the cause with `hospital-node status`."
+	switch {
+	case err != nil:
+		return []string{"It cannot be read. Your data team finds the cause with `hospital-node status`."}
+	case balance.Committed == 0 || balance.Limit == 0:
+		return []string{balance.String()}
 	}
-	return balance.String()
+
+	share := privacy.Rho(balance.Committed, budget.Delta) / privacy.Rho(balance.Limit, budget.Delta)
+	return []string{fmt.Sprintf("Studies use %.0f %% of it. Percentages add up, and values of epsilon do not.", 100*share), balance.String()}
 }
 
 // unreachable returns the names of the members that are not connected.
@@ -127,12 +121,13 @@ func (p *Server) waiting(f *service.Shown) waitingView {
 	if f.AllPatients > 0 {
 		v.Uses = "The study would use " + words.SomeRowsOf(f.Used, f.UsedPatients, f.All, f.AllPatients) + "."
 	}
-	if n := len(p.weigh(f)) + len(f.Consents); n > 0 {
-		needs := "need"
-		if n == 1 {
-			needs = "needs"
-		}
-		v.Points = fmt.Sprintf("%s %s your judgement.", words.Capital(words.Number(n)+" "+words.Plural(n, "point")), needs)
+	switch {
+	case f.OverBudget != "":
+		v.Caution = "The privacy budget does not cover it, and the other hospitals wait. Please reject it, or make room for it."
+	case len(f.Reasons) > 0:
+		v.Caution = "It cannot run here yet, and the other hospitals wait. Please pass it on to your data team, or reject it."
+	case len(p.weigh(f))+len(f.Consents) > 0:
+		v.Caution = "Parts of it need your judgement."
 	}
 	return v
 }
@@ -148,24 +143,16 @@ func (v nowView) sentence() string {
 	case n > 1:
 		return words.Capital(words.Number(n)) + " studies wait for " + decision
 	}
-	var running []string
-	for _, l := range v.Running {
-		if l.Progress.Failing != "" {
-			return failingHeadline(v.Hospital, l.Title)
-		}
-		if l.Progress.Paused != "" {
-			return l.Title + " is paused."
-		}
-		running = append(running, l.Title)
-	}
-	if running == nil {
+	if len(v.Running) == 0 {
 		return "Nothing waits for you."
 	}
-	return strings.Join(running, ", ") + " is running."
-}
 
-// isFailingHere reports whether this hospital follows a study but has no updates, as when its program crashes. h may be nil.
-func isFailingHere(h *health.Report) bool { return h != nil && !h.NoUpdateSince.IsZero() }
+	l := v.Running[0] // one runs at a time
+	if l.Progress.Failing != "" {
+		return failingHeadline(v.Hospital, l.Title)
+	}
+	return l.Title + " " + l.Progress.Predicate + "."
+}
 
 func failingHeadline(hospital, study string) string {
 	return fmt.Sprintf("%s cannot compute its part of “%s”.", hospital, study)
@@ -174,6 +161,7 @@ func failingHeadline(hospital, study string) string {
 // progress is how far a study is.
 type progress struct {
 	Step, Steps uint64
+	Predicate   string // "is running"
 	Text        string // "Round 216 of 304."
 	Left        string // "About 1 minute left."
 	Paused      string // why no round can end, or empty
@@ -196,7 +184,7 @@ func (p *Server) training(ctx context.Context, l service.Listed) []curve.Report 
 
 // progress counts the rounds as `study list` does: those of a training without the sums that prepare or test it.
 func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
-	v := progress{Step: l.Round, Steps: l.Rounds, Text: sentence(l.Now)}
+	v := progress{Step: l.Round, Steps: l.Rounds, Predicate: l.Predicate(), Text: sentence(l.Now)}
 	if l.Trains {
 		v.Step = uint64(l.TrainingRound)
 		v.Steps = 0
@@ -218,23 +206,23 @@ func (p *Server) progress(l service.Listed, trainings []curve.Report) progress {
 	if l.Health != nil {
 		v.Health = strings.Join(append([]string{l.Health.Age(time.Now())}, l.Health.Reasons()...), " ")
 	}
-	if isFailingHere(l.Health) {
+	if l.Health.IsFailingHere() {
 		v.Failing = fmt.Sprintf("This hospital cannot compute its own part. It has added nothing to the study since %s. %s",
 			sinceText(l.Health.NoUpdateSince), adviceOn(l.Health))
 	}
 
 	switch {
-	case isHeldUp(l):
+	case l.IsHeldUp():
 		p.pace.forget() // a pause says nothing about the pace after it
 		v.Paused = l.Now
 		if !counts {
 			v.Text = "No round can end."
 		}
-	case counts:
+	case counts && l.Advances():
 		if left, known := p.pace.left(l.Hash, v.Step, v.Steps, time.Now()); known {
 			v.Left = timeLeftText(left, slices.ContainsFunc(trainings, curve.Report.MayEndEarly))
 		}
-	case l.Trains && l.Rounds > 0:
+	case !counts && l.Trains && l.Rounds > 0:
 		v.Text = "The training begins."
 	}
 	return v

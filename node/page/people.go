@@ -216,6 +216,19 @@ var (
 
 const maxFailures, failureWindow = 10, 15 * time.Minute
 
+// resolve returns the name that somebody means who has typed it with other blanks, or in another letter case.
+func (p *people) resolve(typed string) string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	candidates := append([]string{typed, oneLine(typed)}, slices.Sorted(maps.Keys(p.People))...) // two names may differ only in case
+	for _, name := range candidates {
+		if _, isKnown := p.People[name]; isKnown && strings.EqualFold(oneLine(name), oneLine(typed)) {
+			return name
+		}
+	}
+	return typed
+}
+
 // signIn checks a passphrase and begins a session. A name is locked after maxFailures wrong ones within failureWindow.
 func (p *people) signIn(name, passphrase string) (cookie string, err error) {
 	if len(passphrase) > 4*maxPassphrase { // a character has up to 4 bytes

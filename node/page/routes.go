@@ -81,15 +81,17 @@ func (p *Server) public(v view) http.HandlerFunc {
 func (p *Server) signedIn(v view) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		who, ok := p.visitor(r)
+		signIn := "/sign-in"
+		if r.URL.Path != "/" && r.URL.Path != "/sign-out" {
+			signIn += "?next=" + url.QueryEscape(r.URL.Path)
+		}
+
 		switch {
 		case !ok && (r.Method == http.MethodGet || r.Method == http.MethodHead):
-			to := "/sign-in"
-			if r.URL.Path != "/" {
-				to += "?next=" + url.QueryEscape(r.URL.Path)
-			}
-			http.Redirect(w, r, to, http.StatusSeeOther)
+			http.Redirect(w, r, signIn, http.StatusSeeOther)
 		case !ok:
-			p.refuse(w, http.StatusForbidden, "somebody who had not signed in wanted to decide something", "Please sign in first.")
+			p.refuse(w, http.StatusForbidden, "somebody who had not signed in wanted to decide something",
+				messageView{Lines: []string{"You are not signed in, so nothing was recorded in your name."}, Href: signIn, Link: "Sign in"})
 		default:
 			if err := v(w, r, who); err != nil {
 				p.fail(w, who, err)
@@ -198,15 +200,12 @@ func (p *Server) showSignIn(w http.ResponseWriter, r *http.Request, _ visitor) e
 }
 
 func (p *Server) signIn(w http.ResponseWriter, r *http.Request, _ visitor) error {
-	name := r.PostFormValue("name")
-	if _, _, isKnown := p.people.byName(name); !isKnown {
-		name = oneLine(name)
-	}
-
+	typed := r.PostFormValue("name")
+	name := p.people.resolve(typed)
 	cookie, err := p.people.signIn(name, r.PostFormValue("passphrase"))
 	if err != nil {
 		p.refusals.note(p.service, "a wrong passphrase")
-		p.setCookie(w, typedName, url.QueryEscape(name), int(time.Minute.Seconds()))
+		p.setCookie(w, typedName, url.QueryEscape(oneLine(typed)), int(time.Minute.Seconds()))
 		again := url.Values{"wrong": {formErrorKey(err)}}
 		if next := r.PostFormValue("next"); next != "" {
 			again.Set("next", next)

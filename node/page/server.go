@@ -38,6 +38,7 @@ type Server struct {
 	cookie   string
 	refusals refusals
 	pace     pace
+	intactAt atomic.Int64 // Unix time at which the record was last found intact, or 0
 }
 
 // New checks the settings, and binds the page's address if it can. Requests are answered once Serve runs.
@@ -151,7 +152,7 @@ func (p *Server) handler() http.Handler {
 	}
 	guard.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		p.refuse(w, http.StatusForbidden, "a page of another origin wanted to decide something",
-			"Another web page tried to decide in your name. The program refused it.")
+			messageView{Lines: []string{"Another web page tried to decide in your name. The program refused it."}})
 	}))
 
 	inner := guard.Handler(p.routes())
@@ -160,8 +161,9 @@ func (p *Server) handler() http.Handler {
 			w.Header().Set(name, value)
 		}
 		if !slices.Contains(p.hosts(), r.Host) {
-			p.refuse(w, http.StatusMisdirectedRequest, "the page was requested under an unknown host name",
-				"This page has another address: "+p.URL(), "If that does not work, ask your IT department to set page_url in config.toml.")
+			p.refuse(w, http.StatusMisdirectedRequest, "the page was requested under an unknown host name", messageView{Lines: []string{
+				"This page has another address: " + p.URL(), "If that does not work, ask your IT department to set page_url in config.toml.",
+			}})
 			return
 		}
 		r.Body = http.MaxBytesReader(w, r.Body, 64<<10)
@@ -169,10 +171,10 @@ func (p *Server) handler() http.Handler {
 	})
 }
 
-// refuse rejects a request. The person is shown the lines, and the audit record gets why.
-func (p *Server) refuse(w http.ResponseWriter, status int, why string, lines ...string) {
+// refuse rejects a request. The person is shown the message, and the audit record gets why.
+func (p *Server) refuse(w http.ResponseWriter, status int, why string, m messageView) {
 	p.refusals.note(p.service, why)
-	p.showMessage(w, frame{Status: status, Title: "The program refused this."}, messageView{Lines: lines})
+	p.showMessage(w, frame{Status: status, Title: "The program refused this."}, m)
 }
 
 // refusals go to the record once an hour each, so that repeated requests do not fill the disk.

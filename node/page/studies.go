@@ -38,7 +38,7 @@ func linesOf(all []service.Listed) (lines []studyLine) {
 			Href:    "/studies/" + l.Hash,
 			State:   l.Now,
 			Summary: l.PlainSummary,
-			Waits:   awaitsDecision(l),
+			Waits:   l.AwaitsDecision(),
 			By:      words.Name(l.AskedBy),
 			Day:     day(l.Proposed),
 		}
@@ -57,7 +57,7 @@ func linesOf(all []service.Listed) (lines []studyLine) {
 func (p *Server) listFor(ctx context.Context, who visitor) ([]service.Listed, error) {
 	all, err := p.service.List(ctx)
 	for i, l := range all {
-		if who.ReadOnly && awaitsDecision(l) {
+		if who.ReadOnly && l.AwaitsDecision() {
 			all[i].Now = strings.Replace(l.Now, "your decision", "a decision", 1)
 		}
 	}

@@ -75,19 +75,15 @@ func (p *Server) study(w http.ResponseWriter, r *http.Request, who visitor) erro
 		fr.Title += fmt.Sprintf(": shall %s propose it?", v.Hospital)
 		v.MayDecide = !who.ReadOnly
 		v.Starts = fmt.Sprintf("If you approve it, %s proposes it to the other hospitals. %s", v.Hospital, v.Starts)
-	case awaitsDecision(f.Listed):
+	case f.AwaitsDecision():
 		fr.Title += fmt.Sprintf(": does %s take part?", v.Hospital)
 		v.MayDecide = !who.ReadOnly
 		v.State = ""
 	// With the parameter "all", a running study shows its full description instead of its progress.
 	case f.State == proposal.Running && r.URL.Query().Get("all") == "":
-		switch {
-		case isFailingHere(f.Health):
-			fr.Title = failingHeadline(v.Hospital, fr.Title)
-		case isHeldUp(f.Listed):
-			fr.Title += " is paused."
-		default:
-			fr.Title += " is running."
+		fr.Title += " " + f.Predicate() + "."
+		if f.Health.IsFailingHere() {
+			fr.Title = failingHeadline(v.Hospital, f.Spec.Called())
 		}
 		v.State = ""
 		if v.Running, err = p.running(r.Context(), f); err != nil {
@@ -271,11 +267,11 @@ func (p *Server) running(ctx context.Context, f *service.Shown) (v *runningView,
 			line = saidView{Text: name + " does not take part", Class: "no"}
 		case f.Paused != nil && slices.Contains(f.Paused.Incompatible, d.Hospital):
 			line = saidView{Text: name + " runs another version of the program.", Class: "away"}
-		case f.Paused != nil && !d.Connected:
+		case !f.Advances() && !d.Connected:
 			line = saidView{Text: name + " is not connected.", Class: "away"}
 		case leftOut >= 0:
 			line = saidView{Text: f.LeftOut[leftOut].String(), Class: "away"}
-		case f.Paused == nil && d.Connected && f.Included != nil && !slices.Contains(f.Included, d.Hospital):
+		case f.Advances() && d.Connected && f.Included != nil && !slices.Contains(f.Included, d.Hospital):
 			line = saidView{Text: name + " is connected, but was not in the last round. The others go on.", Class: "away"}
 		case !d.Connected:
 			line = saidView{Text: fmt.Sprintf("%s is not connected. The others go on. %[1]s joins again when it is back.", name),

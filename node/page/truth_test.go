@@ -1,17 +1,23 @@
 package page
 
 import (
+	"bytes"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
 	"consilium/internal/test/await"
 	"consilium/internal/test/require"
+	"consilium/node/record"
 	"consilium/node/service"
+	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 )
 
@@ -72,15 +78,56 @@ func TestAReaderIsAskedForNoDecision(t *testing.T) {
 		wantAll(t, page, "for a decision")
 		same(t, strings.Contains(page, "your decision"), false)
 	}
+	same(t, h.ask("/studies/"+h.study+"/reject", nil, as(rita)).Header.Get("Location"), "/studies/"+h.study)
 }
 
-func TestSigningInForgivesABlankAndKeepsTheName(t *testing.T) {
+func TestSigningInForgivesBlanksAndCaseAndKeepsTheName(t *testing.T) {
 	h := newHouse(t, Settings{})
 	h.signIn(h.invite("Anna Weber", false))
-	same(t, h.ask("/sign-in", url.Values{"name": {"Anna Weber "}, "passphrase": {passphrase}}, nil).Header.Get("Location"), "/")
+	same(t, h.ask("/sign-in", url.Values{"name": {"anna weber "}, "passphrase": {passphrase}}, nil).Header.Get("Location"), "/")
 
 	refused := h.ask("/sign-in", url.Values{"name": {"Anna Weber"}, "passphrase": {"wrong"}}, nil)
 	wantAll(t, h.read(refused.Header.Get("Location"), refused.Cookies()[0]), `value="Anna Weber"`)
+}
+
+func TestADecisionWithoutASessionLeadsToTheSignIn(t *testing.T) {
+	h := newHouse(t, Settings{})
+	form := "/studies/" + h.study + "/reject"
+	wantAll(t, h.send(form, url.Values{"answer": {"no"}}, &http.Cookie{Name: h.pages.cookie, Value: token()}),
+		`href="/sign-in?next=`+url.QueryEscape(form)+`"`)
+}
+
+func TestAChangedRecordHasAWarningAndNoAssurance(t *testing.T) {
+	h := newHouse(t, Settings{})
+	anna := h.signIn(h.invite("Anna Weber", false))
+	file := filepath.Join(h.home, record.File)
+	text, err := os.ReadFile(file)
+	require.NoError(t, err)
+
+	// The node may append meanwhile, so one letter is changed in place.
+	f, err := os.OpenFile(file, os.O_WRONLY, 0)
+	require.NoError(t, err)
+	_, err = f.WriteAt([]byte("M"), int64(bytes.Index(text, []byte("L. Keller"))))
+	require.NoError(t, errors.Join(err, f.Close()))
+
+	for _, path := range []string{"/", "/record"} {
+		page := h.read(path, anna)
+		wantAll(t, page, "of the record was changed.")
+		same(t, strings.Contains(page, `class="lead"`), false)
+	}
+}
+
+func TestARecordedEndIsNotGivenAsTheTimeOfTheEnd(t *testing.T) {
+	lines := recordedStudy{&catalogue.History{Events: []record.Event{{Kind: record.Ended}}}}.milestones("")
+	same(t, lines[0].Text, "This hospital learned that the study had finished.")
+}
+
+func TestLaterStudiesAreNotEarlierThanARejectedOne(t *testing.T) {
+	h := newHouse(t, Settings{})
+	anna := h.signIn(h.invite("Anna Weber", false))
+	h.send("/studies/"+h.study+"/reject", url.Values{"answer": {"no"}, "reason": {"No time."}}, anna)
+	h.pages.service.Note(record.Event{Kind: record.Round, Study: "later", Hash: "1", Round: new(uint64), Included: []string{"h2"}, Values: 7})
+	wantAll(t, h.read("/studies/"+h.study, anna), "Your record has no earlier study.")
 }
 
 func TestAStudyThatAwaitsAnAbsentHospitalIsNamed(t *testing.T) {

@@ -77,9 +77,13 @@ type Progress struct {
 
 	Waited map[protocol.Party]time.Duration // with Finished: how long the round has waited here for each hospital
 
+	Purpose       Purpose
 	TrainingRound int // as Step.Trains
 	Smallest      int // minimum number of hospitals that the study and this step demand of a sum; the roster may demand more
 }
+
+// Purpose says what a sum is for.
+type Purpose = driver.Purpose
 
 // RoundReport describes a finished round. It holds nothing that the protocol has not revealed to all hospitals.
 type RoundReport = driver.RoundReport
@@ -178,6 +182,7 @@ func progressOf(p driver.Progress) Progress {
 		Dealt:         p.Dealt,
 		Certified:     p.Certified,
 		Waited:        p.Waited,
+		Purpose:       p.Purpose,
 		TrainingRound: p.TrainingRound,
 		Smallest:      p.Smallest,
 	}

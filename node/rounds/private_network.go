@@ -44,6 +44,8 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 
 	number, lastSet, err := w.Network.PrivateStep(known)
 	step.terms.Charged, step.terms.LastSet = number, lastSet
+	gives, preparations := w.Network.Purpose(number)
+	step.terms.Purpose = Purpose{Gives: gives, Number: number, Of: preparations}
 	return step, step.Length > 0, err
 }
 

@@ -164,6 +164,7 @@ func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
 	both("Limits", joinLines(j.Limits()...))
 	both("Earlier", joinLines(j.Earlier()...))
 	both("Asked before", joinLines(shown.Repeats...))
+	both("Caution", shown.rivalry)
 	both("So far", describeEarlierAggregates(e))
 	both("Reveals", describeConsents(shown.Consents))
 

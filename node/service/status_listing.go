@@ -122,6 +122,29 @@ func (d Decision) HasApproved() bool {
 // Called returns the study's title, or else its name.
 func (l Listed) Called() string { return cmp.Or(l.Title, l.Name) }
 
+// AwaitsDecision reports whether a person here has yet to approve or reject the study. That holds even if it cannot be approved at
+// present, since the other hospitals wait for a rejection too.
+func (l Listed) AwaitsDecision() bool { return (l.Mine == "" || l.Held) && !l.State.Closed() }
+
+// IsHeldUp reports whether the study is paused or stalled.
+func (l Listed) IsHeldUp() bool { return l.Paused != nil || l.Health.IsStalled() }
+
+// Advances reports whether the study runs, and its round waits for no hospital that is offline.
+func (l Listed) Advances() bool {
+	return l.State == proposal.Running && !l.IsHeldUp() && len(l.Health.Absent()) == 0
+}
+
+// Predicate completes a sentence that begins with a running study.
+func (l Listed) Predicate() string {
+	switch {
+	case l.IsHeldUp():
+		return "is paused"
+	case l.Advances():
+		return "is running"
+	}
+	return l.Health.Predicate()
+}
+
 // Arriving reports whether a study that this hospital approved has ended, and its results, or the reason why it was aborted, have yet to
 // be fetched.
 func (l Listed) Arriving() bool {

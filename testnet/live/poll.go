@@ -27,14 +27,13 @@ type overview struct {
 	study    *service.Listed // nil without studies
 	training *curve.Report   // its Own has each hospital alone; nil before the first round, and while nobody watches
 	result   *result         // nil until a node holds the results
-	gains    []string        // what that result brings each hospital
 
 	table *comparison.Table // of each hospital alone and all together; nil until it has been computed for that result
 }
 
-// isClosed reports whether the study of that name is known to have ended.
-func (o overview) isClosed(name string) bool {
-	return o.study != nil && o.study.Name == name && o.study.State.Closed()
+// isPast reports whether the study of that name is known to have ended, or another one matters now.
+func (o overview) isPast(name string) bool {
+	return o.study != nil && (o.study.Name != name || o.study.State != proposal.Running)
 }
 
 // poller asks the nodes for what their rounds do not report.
@@ -43,9 +42,8 @@ type poller struct {
 	state      *state
 	isWatched  func() bool // whether a browser has the page open
 
-	compared *compared         // nil before the first training
-	result   *result           // the latest that was fetched
-	gains    map[string]string // by the hospitals that have told theirs, under that result
+	compared *compared // nil before the first training
+	result   *result   // the latest that was fetched
 
 	background sync.WaitGroup
 }
@@ -84,9 +82,6 @@ func (p *poller) poll(running context.Context) (o overview, err error) {
 		return o, nil
 	}
 
-	if o.result != nil {
-		o.gains = p.gainsOf(ctx, o.study.Hash)
-	}
 	reports, err := node.Training(ctx, o.study.Hash, 0)
 	if err != nil || len(reports) == 0 {
 		return o, err
@@ -112,7 +107,6 @@ func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study 
 		return nil
 	}
 
-	p.gains = map[string]string{}
 	p.result, _ = fetchResult(ctx, member, study) // the next poll tries again
 	if p.result != nil {
 		for _, warning := range standing.WarningsOn(p.federation, study.Name) {
@@ -120,24 +114,6 @@ func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study 
 		}
 	}
 	return p.result
-}
-
-// gainsOf says for each hospital whether joining has helped. Only its own node knows that, once it holds the results.
-func (p *poller) gainsOf(ctx context.Context, hash string) (gains []string) {
-	for _, m := range p.federation.Members() {
-		if _, known := p.gains[m.Name]; !known && m.State() == standing.Running {
-			if l, err := m.Client().Look(ctx, hash); err != nil || l.Results == "" || l.Saving {
-				continue
-			}
-			if reports, _ := m.Client().Training(ctx, hash, 0); len(reports) == 1 && !reports[0].AwaitsAlone { // else the next poll asks again
-				p.gains[m.Name] = describeGain(reports[0])
-			}
-		}
-		if gain := p.gains[m.Name]; gain != "" {
-			gains = append(gains, gain)
-		}
-	}
-	return gains
 }
 
 // byRelevance ranks a running study above an open one, and that above a closed one. Among equals the latest comes first.
@@ -183,6 +159,7 @@ func (s *state) setOverview(o overview) {
 			s.announce(now.Name, o.result)
 		}
 		s.overview = o
+		s.table = cmp.Or(o.table, s.table)
 		if before == nil || now == nil || before.Hash != now.Hash {
 			s.pause = nil
 			return

@@ -16,6 +16,7 @@ import (
 
 // result is what a finished study has found.
 type result struct {
+	Name     string   // of the study
 	Text     string   // as readers see it
 	Commands []string // that predict, one for each model
 	Another  string   // the command that tries another model on the same hospitals
@@ -44,7 +45,7 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 
 	folder := filepath.Base(study.Results)
 	predict := fmt.Sprintf("hospital-node predict new.csv --home %s --study %s", words.Shell(node.Home), words.Shell(folder))
-	r := &result{study: study.Hash, Text: found.Text}
+	r := &result{study: study.Hash, Name: study.Called(), Text: found.Text}
 	r.Another = fmt.Sprintf("hospital-node study propose --home %s --outcome COLUMN", words.Shell(node.Home))
 	r.addAnswers(answers, predict)
 
@@ -101,7 +102,7 @@ func (r *result) ending() (predicate, tone string) {
 
 // announce logs the end of a study. The page has a card for the result, so only the terminal gets it here.
 func (s *state) announce(name string, r *result) {
-	s.printed = r
+	s.printed, s.table = r, nil
 	if s.announced != r.study { // a resumed testnet has logged it before
 		s.announced = r.study
 		predicate, tone := r.ending()

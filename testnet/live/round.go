@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"consilium/node/rounds"
+	"consilium/node/trainer"
 	"consilium/protocol"
 	"consilium/testnet/rig"
 )
@@ -17,6 +18,8 @@ type round struct {
 	number uint64
 	rig.RoundStart
 	title   string // as people count it; empty until a node has reported a phase
+	gives   string // what its sum is for, if that is not evident
+	repeats int    // earlier attempts at its sum
 	trains  int    // the round of training that it completes, or 0
 	posts   map[protocol.Party][]*post
 	agreed  protocol.Set        // the certified set; empty before there is one
@@ -104,16 +107,40 @@ func (r *round) moment(p protocol.Party) string {
 // name returns the title for the middle of a sentence.
 func (r *round) name() string { return lowerFirst(r.title) }
 
-// setTitle names the round. People count rounds of training, of which trained have begun. The other sums prepare or evaluate one,
-// or answer questions.
-func (r *round) setTitle(trains, trained int) {
-	r.trains = trains
+// setTitle names the round, given the one before it, which may be nil. People count rounds of training, of which trained have begun.
+// The other sums prepare or evaluate one, or answer questions.
+func (r *round) setTitle(e *rig.PhaseEntry, before *round, trained int) {
+	r.trains, r.gives = e.Trains, e.Purpose.Gives
 	switch {
-	case trains > 0:
-		r.title = fmt.Sprintf("Round %d", trains)
+	case e.Trains > 0:
+		r.title = fmt.Sprintf("Round %d", e.Trains)
+	case e.Purpose.Of > 0:
+		r.title = fmt.Sprintf("Preparation %d of %d", e.Purpose.Number, e.Purpose.Of)
 	case trained > 0:
 		r.title = fmt.Sprintf("The test after round %d", trained)
 	default:
 		r.title = fmt.Sprintf("Sum %d", r.number+1)
 	}
+
+	if before != nil && before.isRepeated() {
+		r.repeats = before.repeats + 1
+		r.title += fmt.Sprintf(" (attempt %d)", r.repeats+1)
+	}
+}
+
+func (r *round) lacksSum() bool { return r.report != nil && r.report.Unopened != "" }
+
+// isRepeated reports whether the round has ended without a sum that the study needs. It can do without its metrics.
+func (r *round) isRepeated() bool { return r.lacksSum() && !trainer.SumsMetrics(r.report.Step) }
+
+// describeFailure completes a sentence that begins with a round without a sum.
+func (r *round) describeFailure() string {
+	text := "has no sum: " + r.report.Unopened + "."
+	if r.IsNoisy {
+		text += fmt.Sprintf(" Its noise was shared among %d hospitals, so a sum of fewer would have too little.", r.Updates)
+	}
+	if r.isRepeated() {
+		text += " It is repeated."
+	}
+	return text
 }

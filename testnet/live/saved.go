@@ -28,8 +28,8 @@ type saved struct {
 type savedRound struct {
 	Number                  uint64
 	Start                   rig.RoundStart
-	Title                   string
-	Trains                  int
+	Title, Gives            string
+	Trains, Repeats         int
 	Posts                   map[protocol.Party][]rig.Post
 	Agreed, Holders, Struck protocol.Set
 	Report                  *rounds.RoundReport
@@ -40,7 +40,10 @@ func (s *state) save(file string, hold standing.Hold) error {
 	s.mu.Lock()
 	all := saved{Hold: hold, Study: s.study, LastSum: s.lastSum, Announced: s.announced, Log: slices.Clone(s.log)}
 	for _, r := range s.rounds {
-		kept := savedRound{r.number, r.RoundStart, r.title, r.trains, map[protocol.Party][]rig.Post{}, r.agreed, r.holders, r.struck, nil}
+		kept := savedRound{
+			Number: r.number, Start: r.RoundStart, Title: r.title, Gives: r.gives, Trains: r.trains, Repeats: r.repeats,
+			Posts: map[protocol.Party][]rig.Post{}, Agreed: r.agreed, Holders: r.holders, Struck: r.struck,
+		}
 		if r.report != nil { // without the sum, which can be large
 			kept.Report = &rounds.RoundReport{Step: r.report.Step, Unopened: r.report.Unopened}
 		}
@@ -75,8 +78,8 @@ func (s *state) restore(file string) standing.Hold {
 	s.study, s.lastSum, s.announced, s.log = all.Study, all.LastSum, all.Announced, all.Log
 	for _, kept := range all.Rounds {
 		r := &round{
-			number: kept.Number, RoundStart: kept.Start, title: kept.Title, trains: kept.Trains, posts: map[protocol.Party][]*post{},
-			agreed: kept.Agreed, holders: kept.Holders, struck: kept.Struck, report: kept.Report,
+			number: kept.Number, RoundStart: kept.Start, title: kept.Title, gives: kept.Gives, trains: kept.Trains, repeats: kept.Repeats,
+			posts: map[protocol.Party][]*post{}, agreed: kept.Agreed, holders: kept.Holders, struck: kept.Struck, report: kept.Report,
 		}
 		for _, h := range s.hospitals {
 			for _, p := range kept.Posts[h.party] {
@@ -88,6 +91,6 @@ func (s *state) restore(file string) standing.Hold {
 		s.trained = max(s.trained, r.trains)
 	}
 
-	s.note(plain, "The testnet was resumed.")
+	s.note(plain, "The testnet was resumed. That has ended all faults, and withdrawn the armed ones.")
 	return all.Hold
 }

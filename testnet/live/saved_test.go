@@ -33,7 +33,8 @@ func TestAResumedPageHasItsHoldEventsAndRounds(t *testing.T) {
 		t.Errorf("got the hold %+v, want %+v", got, hold)
 	}
 	resumed.post(4, protocol.Deal, three...) // the nodes repeat their posts
-	expectAll(t, resumed.render(t, ""), "Round 2", "North, ciphertext: 1 post", "Round 1 finished without West.", "The testnet was resumed.")
+	expectAll(t, resumed.render(t, ""), "Round 2", "North, ciphertext: 1 post", "Round 1 finished without West.",
+		"The testnet was resumed. That has ended all faults, and withdrawn the armed ones.")
 	expectAll(t, resumed.render(t, "round=3"), "<b>North, South and East</b>", "<small>dropped out</small>")
 
 	require.NoError(t, os.WriteFile(file, []byte("{"), 0o600))

@@ -9,9 +9,9 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/health"
-	"consilium/node/trainer"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
+	"consilium/testnet/comparison"
 	"consilium/testnet/rig"
 	"consilium/testnet/standing"
 )
@@ -40,9 +40,10 @@ type state struct {
 	lastPost int
 
 	overview  overview
-	announced string        // the hash of the latest study whose result is in the log
-	printed   *result       // the latest that the terminal has got
-	pause     *health.Pause // the one in the log, until it ends
+	announced string            // the hash of the latest study whose result is in the log
+	printed   *result           // the latest that the terminal has got
+	table     *comparison.Table // for printed; nil until it has been computed
+	pause     *health.Pause     // the one in the log, until it ends
 	log       []entry
 }
 
@@ -173,7 +174,7 @@ func (s *state) setState(h *hospital, state string) {
 // noteFault logs a hospital's new fault and, for a dropout, how far the hospital had come in the round.
 func (s *state) noteFault(h *hospital) {
 	r := s.latest()
-	if r == nil || !h.isAway() || s.overview.isClosed(s.study.Name) {
+	if r == nil || !h.isAway() || s.overview.isPast(s.study.Name) {
 		s.note(fault, "%s %s.", h.name, faults[h.state].began)
 		return
 	}
@@ -235,7 +236,7 @@ func (s *state) record(h *hospital, study rig.Study, o rig.Observation) {
 	case o.Entered != nil:
 		h.phase = o.Entered.Phase
 		if r.title == "" {
-			r.setTitle(o.Entered.Trains, s.trained)
+			r.setTitle(o.Entered, s.roundAt(o.Round-1), s.trained)
 			s.trained = max(s.trained, r.trains)
 		}
 		r.agreed = r.agreed.Or(o.Entered.Certified)
@@ -277,18 +278,10 @@ func (s *state) begin(study rig.Study, number uint64, start rig.RoundStart) {
 	}
 }
 
-// repetition says that a round without a sum is repeated, unless the study does without its metrics.
-func (r *round) repetition() string {
-	if trainer.SumsMetrics(r.report.Step) {
-		return ""
-	}
-	return " It is repeated."
-}
-
 // noteOutcome logs how a round ended, if that differs from the one before.
 func (s *state) noteOutcome(r *round) {
-	if why := r.report.Unopened; why != "" {
-		s.note(warning, "%s has no sum: %s.%s", r.title, why, r.repetition())
+	if r.lacksSum() {
+		s.note(warning, "%s %s", r.title, r.describeFailure())
 		return
 	}
 	if r.trains == 0 && s.trained > 0 { // an evaluation may ask only some of the hospitals

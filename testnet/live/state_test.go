@@ -13,6 +13,7 @@ import (
 	"consilium/node/service"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
+	"consilium/testnet/comparison"
 	"consilium/testnet/rig"
 	"consilium/testnet/standing"
 )
@@ -202,4 +203,59 @@ func TestAHybridRoundShowsWhatIsPosted(t *testing.T) {
 	s.post(4, protocol.Open, 1)
 	expectAll(t, s.render(t, "hospital=north"), "Threshold Paillier, hybrid", "under a fresh ring-LWE key", "the sum of the keys",
 		"ciphertexts: 1 post, 502 kB", "2,345 bytes, and 500 kB that peers fetch", "decryption share: 1 post, 2.3 kB")
+}
+
+func TestARoundWithoutASumSaysWhyItIsRepeated(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	attempt := func(round uint64, updates int) {
+		s.report(rig.Observation{Round: round, Began: &rig.RoundStart{Scheme: protocol.SchemePaillier, Updates: updates, IsNoisy: true}}, three...)
+		s.report(rig.Observation{Round: round, Entered: &rig.PhaseEntry{Trains: 4}}, three...)
+	}
+	attempt(6, 4)
+	s.setState(4, "kill")
+	s.report(rig.Observation{Round: 6, Finished: &rounds.RoundReport{Unopened: "fewer than 4 hospitals dealt"}}, three...)
+
+	page := s.render(t, "")
+	expectAll(t, page, "<small>no sum</small>", "noise was shared among 4 hospitals", "It is repeated.")
+	if strings.Contains(page, "<small>has the sum") {
+		t.Error("a hospital has the sum of a round without one")
+	}
+
+	attempt(7, 3)
+	expectAll(t, s.render(t, ""), "<h2>Round 4 (attempt 2) ")
+}
+
+func TestAPreparationHasItsPurposeAndTheirNumber(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.report(rig.Observation{Round: 2, Began: &rig.RoundStart{Scheme: protocol.SchemePaillier}}, all...)
+	s.report(rig.Observation{Round: 2, Entered: &rig.PhaseEntry{Purpose: rounds.Purpose{Gives: "a life table", Number: 3, Of: 12}}}, all...)
+	expectAll(t, s.render(t, ""), "<h2>Preparation 3 of 12 ", "This sum gives a life table.", ">deal: before it posts its update<")
+}
+
+func TestTheHeadlineNamesAnAwaitedHospital(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.begin(3, all...)
+	s.setState(4, "kill")
+	s.finish(3, three, three...)
+	report := &health.Report{Awaited: map[string]health.Reason{"west": health.Offline}}
+	s.setOverview(overview{study: &service.Listed{Name: "heart", State: proposal.Running, Health: report}})
+	expectAll(t, s.render(t, ""), "The study is waiting for West.")
+}
+
+func TestAResultAndItsTableOutlastTheNextProposal(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.begin(3, three...)
+	s.setOverview(overview{
+		study:  &service.Listed{Name: "heart", State: proposal.Finished},
+		result: &result{Name: "heart", Text: "An AUC of 0.9."},
+		table:  &comparison.Table{Rows: [][]string{{"", "AUC"}, {"all together", "0.912"}}},
+	})
+	expectAll(t, s.render(t, ""), "An AUC of 0.9.", "<td>0.912</td>")
+
+	s.setOverview(overview{study: &service.Listed{Name: "lung", State: proposal.Asked}})
+	page := s.render(t, "")
+	expectAll(t, page, "of heart</small>", "An AUC of 0.9.", "<td>0.912</td>")
+	if strings.Contains(page, "catching up") {
+		t.Error("an idle hospital is catching up")
+	}
 }

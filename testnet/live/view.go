@@ -75,8 +75,8 @@ type view struct {
 	Post        *postView
 	Idle        string // stands in place of a round
 	Training    *trainingView
-	Result      *result
-	Gains       []string
+	Result      *result // the latest
+	IsEarlier   bool    // another study has followed that of Result
 	Comparison  *comparison.Table
 	HasEnded    bool
 	Log         []entry
@@ -111,9 +111,9 @@ func (s *state) view(chosen selection, c controls) (view, error) {
 		CanStep:    c.waiting && c.pace == standing.Stepwise,
 		Hospital:   s.hospitalView(selected, c),
 		Idle:       s.idleText(),
-		Result:     s.overview.result,
-		Gains:      s.overview.gains,
-		Comparison: s.overview.table,
+		Result:     s.printed,
+		IsEarlier:  s.overview.result == nil,
+		Comparison: s.table,
 		HasEnded:   s.hasEnded(),
 		Log:        slices.Clone(s.log),
 	}
@@ -170,6 +170,8 @@ func (s *state) headline() (text, tone string) {
 		return s.few(away) + " has dropped out, and its update still counts.", plain
 	case away.Len() > 0 && !away.Within(missing):
 		return s.few(away) + words.Plural(away.Len(), " has", " have") + " dropped out.", warning
+	case !study.Advances():
+		return "The study " + study.Predicate() + ".", warning
 	case s.rounds != nil && missing.Len() > 0:
 		return fmt.Sprintf("%d of %s go on without %s.", s.lastSum.Len(), all, s.few(missing)), plain
 	case study.Trains:
@@ -224,13 +226,15 @@ func (s *state) activity(h *hospital) string {
 	switch {
 	case h.state != standing.Running:
 		return faults[h.state].label
-	case r == nil || s.overview.isClosed(s.study.Name):
+	case r == nil || s.overview.isPast(s.study.Name):
 		return "online"
 	// It has begun no round since it started, or is behind by more than having just finished the previous round.
 	case !h.inRound || h.round+1 < r.number || h.round < r.number && h.phase != protocol.Done:
 		return "catching up"
 	case s.overview.study != nil && s.overview.study.Paused != nil:
 		return "waiting"
+	case h.phase == protocol.Done && s.roundAt(h.round) != nil && s.roundAt(h.round).lacksSum():
+		return "no sum"
 	}
 	return phaseLabels[h.phase]
 }
@@ -262,7 +266,7 @@ func (s *state) hospitalView(h *hospital, c controls) hospitalView {
 	if r := s.latest(); r != nil && !s.hasEnded() {
 		for _, column := range columns[r.method()] {
 			if column.aim != "" {
-				v.Aims = append(v.Aims, choice{Value: column.phase.String(), Label: column.aim})
+				v.Aims = append(v.Aims, choice{Value: column.phase.String(), Label: column.phase.String() + ": " + lowerFirst(column.aim)})
 			}
 			if isAimed && column.phase == aim.Phase {
 				v.Aimed = fmt.Sprintf("%s: %s.", words.Capital(aim.Kind), lowerFirst(column.aim))

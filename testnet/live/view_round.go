@@ -16,7 +16,7 @@ import (
 
 // roundView is the table of a round: who has posted what.
 type roundView struct {
-	Title, Of            string
+	Title, Of, Gives     string
 	Number               uint64 // in the protocol
 	Earlier, Later, Live string // links to other rounds; empty where there is none
 	Columns              []columnView
@@ -100,7 +100,7 @@ func largest(posts []*post) *post {
 }
 
 func (s *state) roundView(r *round, chosen selection, selected *hospital, shown *post, c controls) *roundView {
-	v := &roundView{Title: r.title, Number: r.number, Agreed: "not yet"}
+	v := &roundView{Title: r.title, Gives: r.gives, Number: r.number, Agreed: "not yet"}
 	if t := s.overview.training; t != nil && r.trains > 0 {
 		v.Of = "of " + words.Thousands(t.Rounds)
 	}
@@ -142,9 +142,9 @@ func (s *state) roundView(r *round, chosen selection, selected *hospital, shown 
 	}
 
 	switch missing := s.everybody().Minus(r.agreed); {
-	case r.report != nil && r.report.Unopened != "":
+	case r.lacksSum():
 		v.Agreed = "none"
-		v.Outcome = "The round has no sum: " + r.report.Unopened + "." + r.repetition()
+		v.Outcome = "The round " + r.describeFailure()
 	case r.agreed.Len() == 0:
 	case missing.Len() == 0:
 		v.Agreed = fmt.Sprintf("all %d hospitals", len(s.hospitals))
@@ -185,7 +185,7 @@ func (s *state) rowView(r *round, h *hospital, chosen selection, shown *post) ro
 			c.Href = selection{h.key, chosen.round, strconv.Itoa(largest(posts).id)}.href()
 		}
 		if column.phase == protocol.Combine { // most rounds end without a post, since the next round's description confirms the sum
-			c.Done = r.holders.Has(h.party) && r.report.Unopened == ""
+			c.Done = r.holders.Has(h.party) && !r.lacksSum()
 			c.Says = map[bool]string{true: "yes", false: "no"}[c.Done]
 		}
 		c.Says = fmt.Sprintf("%s, %s: %s", h.name, lowerFirst(column.head), c.Says)

@@ -20,6 +20,7 @@ type trainingView struct {
 	Metric      string
 	Chart, Grid template.HTML
 	Legend      []legendEntry
+	Estimates   []legendEntry // in place of a chart and its legend
 	Verdict     string
 	HasGaps     bool   // some rounds lack a hospital
 	Noise       string // the guarantee of a private training
@@ -69,15 +70,15 @@ func (v *trainingView) describeEstimates(r curve.Report) {
 
 	for _, auc := range r.AUC {
 		value := fmt.Sprintf("%.2f (95 %% interval %.2f to %.2f)", auc.Estimate, auc.Interval[0], auc.Interval[1])
-		v.Legend = append(v.Legend, legendEntry{"joint", "AUC", value})
+		v.Estimates = append(v.Estimates, legendEntry{Name: "AUC", Value: value})
 	}
 	metrics := curve.At(r.Points, r.Chosen).Metrics
 	for _, name := range slices.Sorted(maps.Keys(metrics)) {
-		v.Legend = append(v.Legend, legendEntry{"joint", name, curve.Format(metrics, name)})
+		v.Estimates = append(v.Estimates, legendEntry{Name: name, Value: curve.Format(metrics, name)})
 	}
 
 	v.Verdict = "These are estimates from the training patients, corrected for overfitting."
-	if v.Legend == nil {
+	if v.Estimates == nil {
 		v.Verdict = "The result says how well it predicts, if that was measured."
 	}
 }

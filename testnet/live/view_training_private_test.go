@@ -20,5 +20,5 @@ func TestAPrivateModelHasItsResultInPlaceOfACurve(t *testing.T) {
 	r.AUC = []curve.AUC{{Metric: "auc", Estimate: 0.76, Interval: [2]float64{0.71, 0.83}}}
 	finished, err := newTrainingView(&r, false)
 	require.NoError(t, err)
-	expectAll(t, fmt.Sprintf("%+v", finished), "0.76 (95 % interval 0.71 to 0.83)", "0.470", "corrected for overfitting")
+	expectAll(t, fmt.Sprintf("%+v", finished), "Legend:[] ", "0.76 (95 % interval 0.71 to 0.83)", "0.470", "corrected for overfitting")
 }

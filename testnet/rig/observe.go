@@ -32,8 +32,9 @@ type Observation struct {
 // RoundStart describes a round that a node begins or resumes.
 type RoundStart struct {
 	Scheme   string `json:"scheme"`
-	Updates  int    `json:"updates"`  // minimum number of hospitals in the sum
-	Openings int    `json:"openings"` // that reconstruct it
+	Updates  int    `json:"updates"`         // minimum number of hospitals in the sum
+	Openings int    `json:"openings"`        // that reconstruct it
+	IsNoisy  bool   `json:"noisy,omitempty"` // each hospital adds a share of the noise
 
 	// These are for scheme paillier, under which all hospitals post equally much.
 	Hybrid      bool `json:"hybrid,omitempty"`
@@ -46,6 +47,7 @@ type PhaseEntry struct {
 	Phase     protocol.Phase `json:"phase"`
 	Trains    int            `json:"trains"`    // the round of training that the sum completes, or 0
 	Certified protocol.Set   `json:"certified"` // empty before phase Open
+	Purpose   rounds.Purpose `json:"purpose,omitzero"`
 }
 
 // Post is a message that a node has handed to pubsub.
@@ -92,7 +94,7 @@ func observe(cfg *rounds.Config, report func(Observation)) {
 	cfg.Hooks.Round = func(round *protocol.Config, scheme protocol.Scheme) protocol.Scheme {
 		d := round.Description
 		_, openings := scheme.Openers()
-		start := &RoundStart{Scheme: d.Scheme, Updates: d.SmallestSet(), Openings: openings, Hybrid: d.Hybrid}
+		start := &RoundStart{Scheme: d.Scheme, Updates: d.SmallestSet(), Openings: openings, Hybrid: d.Hybrid, IsNoisy: cfg.Study.Privacy != nil}
 		if d.Scheme == protocol.SchemePaillier {
 			start.DealSize = int(scheme.Shape(round.Self)[0].Size)
 			start.OpeningSize = int(scheme.PartSize())
@@ -118,7 +120,7 @@ func observe(cfg *rounds.Config, report func(Observation)) {
 		case p.Finished != nil:
 			report(Observation{Round: p.Round, Finished: p.Finished})
 		case p.Phase != protocol.Done:
-			report(Observation{Round: p.Round, Entered: &PhaseEntry{Phase: p.Phase, Trains: p.TrainingRound, Certified: p.Certified}})
+			report(Observation{Round: p.Round, Entered: &PhaseEntry{Phase: p.Phase, Trains: p.TrainingRound, Certified: p.Certified, Purpose: p.Purpose}})
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package standing
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -96,17 +97,20 @@ type Hold struct {
 	Pace   Pace // empty if nobody has
 	Study  rig.Study
 	Opened *Gate // nil before the first
+
+	Watched string // the name of the study that runs slowly until somebody chooses a pace
 }
 
 // Hold returns what [Console.Resume] takes.
 func (c *Console) Hold() Hold {
 	c.pacer.mu.Lock()
 	defer c.pacer.mu.Unlock()
-	return Hold{c.pacer.chosen, c.pacer.study, c.pacer.opened}
+	return Hold{c.pacer.chosen, c.pacer.study, c.pacer.opened, c.pacer.watched}
 }
 
 // Resume holds the nodes where an earlier run of the testnet did. Call it before they start.
 func (c *Console) Resume(h Hold) {
+	c.pacer.watched = cmp.Or(c.pacer.watched, h.Watched)
 	if slices.Contains(Paces, h.Pace) {
 		c.pacer.update(func() { c.pacer.chosen, c.pacer.study, c.pacer.opened = h.Pace, h.Study, h.Opened })
 	}

@@ -141,6 +141,13 @@ func TestOnlyTheWatchedStudyStartsSlowly(t *testing.T) {
 			if got, _, _ := federation.console.Pace(); got != want {
 				t.Errorf("study %s has the pace %s, want %s", name, got, want)
 			}
+
+			resumed := newFederation("", "").console // without the study's flags
+			resumed.Resume(federation.console.Hold())
+			resumed.pacer.request(rig.Study{Name: name}, request{release: func() {}, takeFault: func() func() { return nil }})
+			if got, _, _ := resumed.Pace(); got != want {
+				t.Errorf("study %s resumes at the pace %s, want %s", name, got, want)
+			}
 		}
 	})
 }

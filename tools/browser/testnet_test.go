@@ -291,7 +291,7 @@ func TestAStoppedTestnetResumes(t *testing.T) {
 
 	p.do("lets it finish", press("pace/full"), says("The study has finished."))
 	resume()
-	p.do("finds its rounds, and each gain", holds(has(".round[data-round]"), ""), holds(has(".gains li:nth-child(6)"), ""),
+	p.do("finds its rounds, and the table", holds(has(".round[data-round]"), ""), holds(has(".compared tbody tr:nth-child(7)"), ""),
 		holds("!"+textIncludes("online again"), ""))
 	look(t, p.browser, "testnet-result", "")
 }

@@ -269,7 +269,7 @@ func problemsOf(s node.Status) []string {
 	if stalled := s.Health.Problem(time.Now()); stalled != "" {
 		problems = append(problems, stalled)
 	}
-	if h := s.Health; h != nil && !h.NoUpdateSince.IsZero() && s.Failing == 0 { // a failing program has a warning of its own
+	if h := s.Health; h.IsFailingHere() && s.Failing == 0 { // a failing program has a warning of its own
 		problems = append(problems, "this hospital cannot compute its updates for study "+h.Study+". The node's log has the error")
 	}
 	if s.Stuck != "" {
@@ -287,7 +287,7 @@ func problemsOf(s node.Status) []string {
 func (r *doctorReport) examineNode(s node.Status, home node.Settings) {
 	if s.Running {
 		if h := s.Health; h != nil && !h.IsStalled() {
-			r.Notes = append(r.Notes, fmt.Sprintf("Study %s is %s. %s", h.Study, h.Stage, h.Summary(time.Now())))
+			r.Notes = append(r.Notes, fmt.Sprintf("Study %s %s. %s", h.Study, h.Predicate(), h.Summary(time.Now())))
 		}
 		if r.isLeftOut = s.Health != nil && s.Health.LeftOut != ""; r.isLeftOut {
 			r.Notes = slices.Insert(r.Notes, 0, s.Health.LeftOut)

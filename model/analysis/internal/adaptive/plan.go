@@ -77,6 +77,34 @@ func (p Problem) Sums() int { return p.first(endStage) - 1 }
 // Prepares reports whether the sum with a number comes before the first gradient.
 func (p Problem) Prepares(number int) bool { return number >= 1 && number < p.first(gradientStage) }
 
+// purposes says what the sums of each stage give.
+var purposes = [endStage]string{
+	countStage:      "the number of patients",
+	nominationStage: "the common levels that the study does not list",
+	surveyStage:     "which levels and gaps are common, and each number's magnitude",
+	scalesStage:     "each number's centre and spread",
+	timesStage:      "a life table",
+	relevanceStage:  "which inputs go with the outcome",
+	partnersStage:   "which inputs go with the leading ones",
+	shapesStage:     "which curves and pairs of inputs stand out",
+	centresStage:    "the means of those curves and pairs",
+	momentsStage:    "the inputs' covariances",
+	checkStage:      "the model's calibration and quality",
+	meanStage:       "a correction of the mean prediction",
+}
+
+// Purpose says what the sum with a number gives, or returns "" for a gradient. preparations is the number of sums before the first
+// gradient if this is one of them, and otherwise 0.
+func (p Problem) Purpose(number int) (gives string, preparations int) {
+	if number < 1 || number > p.Sums() {
+		return "", 0
+	}
+	if p.Prepares(number) {
+		preparations = p.first(gradientStage) - 1
+	}
+	return purposes[p.stageOf(number)], preparations
+}
+
 // Share returns the share of ρ that the sum with a number costs. A sum that is skipped passes its share to no other.
 func (p Problem) Share(number int) float64 {
 	if number < 1 || number > p.Sums() {
