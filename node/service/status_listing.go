@@ -139,10 +139,10 @@ func (l Listed) Predicate() string {
 	switch {
 	case l.IsHeldUp():
 		return "is paused"
-	case l.Advances():
-		return "is running"
+	case len(l.Health.Absent()) > 0:
+		return l.Health.Predicate()
 	}
-	return l.Health.Predicate()
+	return "is running"
 }
 
 // Arriving reports whether a study that this hospital approved has ended, and its results, or the reason why it was aborted, have yet to

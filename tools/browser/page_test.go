@@ -155,7 +155,14 @@ func TestPage(t *testing.T) {
 	look(t, anna, "waits", east+"/")
 	do(t, anna, "by keyboard", says("One study waits for your decision."), tabTo("Read and decide"), chromedp.KeyEvent(kb.Enter), says("does East take part?"))
 	look(t, anna, "study", "")
+
+	// A colleague has opened the form of a rejection, which the approval turns into a withdrawal.
+	var study string
+	do(t, anna, "notes the address", keep(chromedp.Location(), &study))
+	f.enter(ben, "east", "Eva Lang")
+	do(t, ben, "wants to reject", chromedp.Navigate(study+"/reject"), says("Why does East reject it?"))
 	do(t, anna, "approves", tabTo("note"), tabTo("Reject"), tabTo("Approve"), chromedp.KeyEvent(" "), says("West has not decided yet."))
+	do(t, ben, "would withdraw", says("Withdraw East from this study?"), says("Why does East withdraw?"), says("What happens if you withdraw"))
 
 	do(t, ben, "without script", command(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true}))
 	f.enter(ben, "west", "Ben Gut")

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,11 +15,6 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 )
-
-// picture redraws the manual's screenshot:
-//
-//	go -C tools test ./browser -run TestPicture/4 -picture ../../docs/figures/testnet.png
-var picture = flag.String("picture", "", "the file to which TestPicture writes the README's picture of the testnet's page")
 
 // livePage is the testnet's page in a browser.
 type livePage struct {
@@ -215,42 +209,6 @@ func TestTestnetsPageByKeyboard(t *testing.T) {
 		click("details.card > summary"), says("peer ID 12D3Koo"))
 	lookAt(t, p.browser, "hospitals", 1366, 768)
 	lookAt(t, p.browser, "hospitals", 390, 844)
-}
-
-// TestPicture makes the README's picture from a real run, and looks at the page with 16 hospitals:
-//
-//	go -C tools test ./browser -run TestPicture -picture ../../docs/figures/testnet.png
-func TestPicture(t *testing.T) {
-	if *picture == "" {
-		t.Skip("name its file with -picture")
-	}
-	pastRound := func(round int) string {
-		return fmt.Sprintf(`+/^Round (\d+)/.exec(document.querySelector(".round h2").innerText)?.[1] >= %d`, round)
-	}
-	browser := open(t)
-
-	t.Run("4", func(t *testing.T) {
-		p := watch(t, browser, "--scheme", "paillier")
-		p.do("trains with a dropout", holds(pastRound(8), ""), strike("east", "kill", "deal"), holds(pastRound(12), ""),
-			press("hospitals/east/heal"), holds(pastRound(30), ""), setPace("step"), stepUntil(has("th.next[title^='Phase open']")),
-			strike("west", "kill", "open"), says("Kill: once"), press("step"), says("finished with the update of West"),
-			says("3 libp2p connections"), says("its update still counts"), holds("document.getAnimations().length === 0", ""))
-
-		var png []byte
-		p.do("takes the picture", prefer("prefers-color-scheme", "light"),
-			chromedp.EmulateViewport(1366, 768, chromedp.EmulateScale(1.5)), keep(chromedp.CaptureScreenshot(), &png))
-		if err := os.WriteFile(*picture, png, 0o644); err != nil || len(png) > 500_000 {
-			t.Errorf("a picture of %d bytes: %v", len(png), err)
-		}
-		p.look("4")
-	})
-
-	t.Run("16", func(t *testing.T) {
-		p := watch(t, browser, "--hospitals", "16")
-		p.do("trains with dropouts", holds(pastRound(3), ""), strike("lake", "kill", "deal"), holds(pastRound(6), ""),
-			strike("coast", "lossy", ""), setPace("step"), stepUntil(has("th.next[title^='Phase open']")))
-		p.look("16")
-	})
 }
 
 // look checks the page's contrast and width, and that it fits a laptop's screen.
