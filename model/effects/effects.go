@@ -142,7 +142,7 @@ func (in Input) size(scale fitted.Scale) (size float64) {
 }
 
 // minRisk is the distance from 0 and 1 below which probabilities are not told apart.
-const minRisk = 1e-5
+const minRisk = 1e-6
 
 // link maps a prediction to the scale on which effects are compared and drawn. As a difference of probabilities, an effect would vanish
 // wherever the typical patient's risk is small.

@@ -68,7 +68,7 @@ func TestAnArmedFaultShowsInItsRow(t *testing.T) {
 	expectAll(t, v.Round.Rows[0].State, "kill armed")
 
 	s.setOverview(overview{study: &service.Listed{Name: "heart", State: proposal.Finished}})
-	if page := s.render(t, ""); strings.Contains(page, inAgreedSet) {
+	if page := s.render(t, ""); strings.Contains(page, lowerFirst(inAgreedSet)) {
 		t.Error("a fault can be armed after the end")
 	}
 }

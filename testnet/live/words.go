@@ -60,8 +60,8 @@ type columnWords struct {
 
 const (
 	beforeUpdate = "Before it posts its update"
-	afterUpdate  = "Just after it has posted its update"
-	inAgreedSet  = "Once its update is in the agreed set"
+	afterUpdate  = "Just after its update"
+	inAgreedSet  = "Once it is in the agreed set"
 )
 
 var (

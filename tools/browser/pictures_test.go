@@ -40,9 +40,10 @@ func TestPictures(t *testing.T) {
 
 	t.Run("effects", func(t *testing.T) {
 		var png []byte
-		do(t, browser, "takes the picture", chromedp.EmulateViewport(1100, 900, chromedp.EmulateScale(1.5)),
+		do(t, browser, "takes the picture", chromedp.EmulateViewport(1120, 900, chromedp.EmulateScale(1.5)),
 			chromedp.Navigate("file://"+filepath.Join(rehearse(t, "demo", readmeStudy...), "index.html")),
-			script(`document.querySelectorAll(".effects figure:nth-child(n+5)").forEach((weaker) => weaker.remove())`),
+			script(`document.querySelectorAll(".effects figure:nth-child(n+5)").forEach((weaker) => weaker.remove());
+				document.querySelector(".effects .plots").style.padding = ".5rem"`),
 			keep(chromedp.Screenshot(chromedp.CSS(".effects .plots")), &png))
 		savePicture(t, "effects.png", png)
 	})

@@ -168,7 +168,7 @@ func TestDropoutsOnTheTestnetsPage(t *testing.T) {
 			p.do("holds the nodes", press("pace/full"), holds(has(".training svg.rounds"), ""), setPace("step"),
 				says("6 libp2p connections"), stepUntil(has("th.next[title^='Phase "+update+"']")))
 
-			p.do("kills West once its update is in", strike("west", "kill", "open"), says("Kill: once its update is in the agreed set."),
+			p.do("kills West once its update is in", strike("west", "kill", "open"), says("Kill: once it is in the agreed set."),
 				stepUntil(`/West was killed[^]*finished without West/.test(document.body.innerText)`),
 				says("3 of 4 hospitals go on without West."), says("3 libp2p connections"))
 			p.expectRound("finished with the update of West", true)
