@@ -121,7 +121,7 @@ func describeWait(l service.Listed, self string) string {
 	h := l.Health
 	isConnected := slices.ContainsFunc(l.Decisions, func(d service.Decision) bool { return d.Connected && d.Hospital != self })
 	switch {
-	case h.Failure != "" || !h.NoUpdateSince.IsZero() || l.Paused != nil && slices.Contains(l.Paused.Missing, self):
+	case h.Failure != "" || h.IsFailingHere() || l.Paused != nil && slices.Contains(l.Paused.Missing, self):
 		return "It waits for this hospital: run hospital-node doctor."
 	case !isConnected:
 		return "It may be waiting for this hospital, which reaches no other member: run hospital-node doctor."
