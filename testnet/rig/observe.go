@@ -120,7 +120,8 @@ func observe(cfg *rounds.Config, report func(Observation)) {
 		case p.Finished != nil:
 			report(Observation{Round: p.Round, Finished: p.Finished})
 		case p.Phase != protocol.Done:
-			report(Observation{Round: p.Round, Entered: &PhaseEntry{Phase: p.Phase, Trains: p.TrainingRound, Certified: p.Certified, Purpose: p.Purpose}})
+			entry := &PhaseEntry{Phase: p.Phase, Trains: p.TrainingRound, Certified: p.Certified, Purpose: p.Purpose}
+			report(Observation{Round: p.Round, Entered: entry})
 		}
 	}
 }
