@@ -33,7 +33,8 @@ func TestAResumedPageHasItsHoldEventsAndRounds(t *testing.T) {
 		t.Errorf("got the hold %+v, want %+v", got, hold)
 	}
 	resumed.post(4, protocol.Deal, three...) // the nodes repeat their posts
-	expectAll(t, resumed.render(t, ""), "Round 2", "North, ciphertext: 1 post", "Round 1 finished without West.", "The testnet was resumed.")
+	expectAll(t, resumed.render(t, ""), "Round 2", "North, ciphertext: 1 post", "Round 1 finished without West.",
+		"The testnet was resumed. That has ended all faults, and withdrawn the armed ones.")
 	expectAll(t, resumed.render(t, "round=3"), "<b>North, South and East</b>", "<small>dropped out</small>")
 
 	require.NoError(t, os.WriteFile(file, []byte("{"), 0o600))
@@ -67,7 +68,7 @@ func TestAnArmedFaultShowsInItsRow(t *testing.T) {
 	expectAll(t, v.Round.Rows[0].State, "kill armed")
 
 	s.setOverview(overview{study: &service.Listed{Name: "heart", State: proposal.Finished}})
-	if page := s.render(t, ""); strings.Contains(page, inAgreedSet) {
+	if page := s.render(t, ""); strings.Contains(page, lowerFirst(inAgreedSet)) {
 		t.Error("a fault can be armed after the end")
 	}
 }
