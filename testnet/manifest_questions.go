@@ -172,7 +172,7 @@ func (r *tablesReader) makeStudy(s *scenario) error {
 	if r.Study.Dictionary == "" { // nobody has seen the names that the draft gives the columns
 		settings.Analysis = maps.Clone(settings.Analysis)
 		for title, text := range settings.Analysis {
-			settings.Analysis[title] = study.Respell(text, s.cohort.Dictionary, nil)
+			settings.Analysis[title] = study.Respell(text, s.cohort.Dictionary)
 		}
 	}
 
@@ -261,7 +261,7 @@ func (r *tablesReader) checkTables(s *scenario, files []string, reports []*table
 	switch {
 	case len(given) == 0 || reports == nil:
 		return nil, undecided
-	case len(given) > 1 || ranWithoutHomes(s.savedBy):
+	case len(given) > 1 || isOtherRelease(s.savedBy):
 		return reports, undecided
 	}
 

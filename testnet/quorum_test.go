@@ -26,8 +26,8 @@ test_fraction = 0
 	}
 }
 
-func TestARunOfAnEarlierSweepKeepsItsMajority(t *testing.T) {
-	for head, want := range map[string]int{"": 1, "# One run of a sweep by release 0.17.0. \n": 2, "tolerate_dropouts = 2\n": 2} {
+func TestASimulationHasAMajorityOnlyIfItAsks(t *testing.T) {
+	for head, want := range map[string]int{"": 1, "# One run of a sweep by release 0.17.0. \n": 1, "tolerate_dropouts = 2\n": 2} {
 		r, err := Run(t.Context(), write(t, head+"hospitals = 5\n[study]\ntask = 'synthetic'\nrounds = 1\n", nil), Sim, silent())
 		require.NoError(t, err)
 		if r.Dropouts != want {

@@ -1,7 +1,9 @@
 package testnet
 
 import (
+	"cmp"
 	"fmt"
+	"regexp"
 
 	"consilium/model/table"
 	"consilium/node"
@@ -17,6 +19,25 @@ type ManifestSaved struct {
 
 // maxSavedPack keeps a saved run within the size of a manifest, although quoting can double a text.
 const maxSavedPack = 1 << 20
+
+// savedRunHead matches the first line of a saved run. Only that line records the release of a run that has no [replay].
+var savedRunHead = regexp.MustCompile(`^# One run of a sweep(?: by release (\S+))?\. `)
+
+// savedBy returns the release whose sweep has saved the manifest, or "" if it is no saved run.
+func (m *Manifest) savedBy(file input.File) string {
+	const unnamed = "0.6.0" // the only release that has not written its number
+	if m.Replay != nil {
+		return cmp.Or(m.Replay.Release, unnamed)
+	}
+	if match := savedRunHead.FindStringSubmatch(file.Text()); match != nil {
+		return cmp.Or(match[1], unnamed)
+	}
+	return ""
+}
+
+// isOtherRelease reports whether a run was saved by another release. It runs with today's defaults, but has to open, so neither the
+// disclosure rules nor questions about a hospital's part apply to it.
+func isOtherRelease(savedBy string) bool { return savedBy != "" && savedBy != node.Version }
 
 // savedInputs returns what the runs of a seed save, or nil if nothing was drafted or packed.
 func (e *experiment) savedInputs(seed uint64) (*ManifestSaved, error) {
@@ -61,9 +82,6 @@ func (m *Manifest) whyOtherState(file input.File) string {
 	case m.Saved == nil && !m.trainsTask():
 		return fmt.Sprintf("release %s has saved no dictionary and no pack with it, and this release may draft, pack or compute otherwise, "+
 			"or else %s. For the saved state, run release %[1]s", release, edited)
-	case ranWithoutHomes(release):
-		return fmt.Sprintf("this release draws test patients as a study does, and may compute otherwise than %s, or else %s. "+
-			"For the saved state, run release %[1]s", release, edited)
 	default:
 		return fmt.Sprintf("this release may compute otherwise than %s, or else %s. For the saved state, run release %[1]s", release, edited)
 	}

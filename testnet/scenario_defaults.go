@@ -4,12 +4,11 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"consilium/node/study"
-	"consilium/protocol"
 )
 
 // settle gives the scenario's study the defaults of a new one, chooses its scheme, and takes the thresholds of its rounds from it.
 func (s *scenario) settle() error {
-	settings, err := s.completedSettings(s.t, keysUnknownTo(s.savedBy))
+	settings, err := s.completedSettings()
 	if err != nil {
 		return err
 	}
@@ -24,8 +23,8 @@ func (s *scenario) settle() error {
 	return nil
 }
 
-// completedSettings returns the scenario's settings with the defaults that a new study gets under the thresholds t.
-func (s *scenario) completedSettings(t protocol.Thresholds, without study.NewKeys) (settings study.Study, err error) {
+// completedSettings returns the scenario's settings with the defaults that a new study gets.
+func (s *scenario) completedSettings() (settings study.Study, err error) {
 	// A key that is written out gets no default, even if its value is zero.
 	text, err := toml.Marshal(study.KeysSet(s.settings))
 	if err != nil {
@@ -36,7 +35,7 @@ func (s *scenario) completedSettings(t protocol.Thresholds, without study.NewKey
 		return settings, err
 	}
 
-	completed, err := study.Complete(written, study.Federation{Thresholds: t, Without: without}, s.readStudyFile)
+	completed, err := study.Complete(written, study.Federation{Thresholds: s.t}, s.readStudyFile)
 	if err != nil {
 		return settings, err
 	}

@@ -152,14 +152,13 @@ func TestTasksAndProgramsGetTheSameDefaultsEverywhere(t *testing.T) {
 
 const sweptNetwork = "[study.analysis]\nq = 'nnet(sex ~ age, hidden = 2, rounds = 2)'\n"
 
-func TestASavedRunKeepsTheDefaultsOfItsRelease(t *testing.T) {
+func TestASavedRunOfAnyReleaseGetsTodaysDefaults(t *testing.T) {
 	for head, want := range map[string]string{
 		"replay.release = '" + node.Version + "'\n":           "fullest all carry=true",
 		"[study]\ncarry = false\nstopping = 'present'\n":      "fullest present carry=false",
-		"replay.release = '0.7.0'\n":                          "",
-		"replay.state = 'of 0.6.0'\n":                         "",
-		"# One run of a sweep by release 0.7.0. It failed.\n": "",
-		"# One run of a sweep. It failed.\n":                  "",
+		"replay.release = '0.7.0'\n":                          "fullest all carry=true",
+		"replay.state = 'of 0.6.0'\n":                         "fullest all carry=true",
+		"# One run of a sweep by release 0.7.0. It failed.\n": "fullest all carry=true",
 	} {
 		if got := defaultsOf(swept(t, write(t, head+sweptNetwork, nil)).study); got != want {
 			t.Errorf("%q gets %q, want %q", head, got, want)
@@ -167,27 +166,36 @@ func TestASavedRunKeepsTheDefaultsOfItsRelease(t *testing.T) {
 	}
 }
 
-func TestOnlyASavedRunKeepsShamirWithByzantineMembers(t *testing.T) {
-	for head, want := range map[string]string{"away = 0\n": "masked", "replay.release = '0.9.0'\n": "shamir"} {
-		s := swept(t, write(t, "hospitals = 6\ntolerate_liars = 1\ntolerate_dropouts = 0\n"+head+sweptNetwork, nil))
-		if s.study.Scheme != want {
-			t.Errorf("%q runs under %s, want %s", head, s.study.Scheme, want)
+func TestASweepTakesMaskedWithByzantineMembers(t *testing.T) {
+	s := swept(t, write(t, "hospitals = 6\ntolerate_liars = 1\ntolerate_dropouts = 0\naway = 0\n"+sweptNetwork, nil))
+	if s.study.Scheme != "masked" {
+		t.Errorf("it runs under %s", s.study.Scheme)
+	}
+}
+
+func TestASweepSeedsEachNetworkThatNamesNoSeed(t *testing.T) {
+	for typed, want := range map[string]string{
+		"nnet(y ~ seed, hidden = c(2, 2))": "fullest = TRUE, seed = 7)",
+		"summary(nnet(y ~ x))":             "fullest = TRUE, seed = 7))",
+		"nnet(y ~ x, seed=3)":              "fullest = TRUE)",
+		"lm(y ~ x)":                        "lm(y ~ x)",
+	} {
+		var e experiment
+		e.Away = 0.1
+		e.Study.Analysis = map[string]string{"q": typed}
+		if got := e.withSeed(7).Study.Analysis["q"]; !strings.HasSuffix(got, want) {
+			t.Errorf("%s becomes %s, which does not end in %s", typed, got, want)
 		}
 	}
 }
 
-func TestOnlyASavedRunCarriesSomeOfItsNetworks(t *testing.T) {
+func TestASweepCarriesAllOfItsNetworksOrNone(t *testing.T) {
 	const mixed = sweptNetwork + "fast = 'nnet(sex ~ age, hidden = 2, rate = 0.5)'\n"
-	for head, want := range map[string]string{
-		"away = 0\n":                 "fullest all",
-		"replay.release = '0.8.0'\n": "fullest all carry=true",
-	} {
-		if got := defaultsOf(swept(t, write(t, head+mixed, nil)).study); got != want {
-			t.Errorf("%q gets %q, want %q", head, got, want)
-		}
+	sweep := swept(t, write(t, "away = 0\n"+mixed, nil))
+	if got, want := defaultsOf(sweep.study), "fullest all"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 
-	sweep := swept(t, write(t, "away = 0\n"+mixed, nil))
 	var calls []string
 	for _, q := range sweep.study.Questions() {
 		calls = append(calls, q.Text)

@@ -28,7 +28,7 @@ func (s *scenario) makeJobs(ctx context.Context) (refusals []error, err error) {
 
 	isGiven := map[string]bool{}
 	for i, m := range s.homes.members {
-		if ranWithoutHomes(s.savedBy) {
+		if isOtherRelease(s.savedBy) {
 			if err := s.markBegun(ctx, m.Home); err != nil {
 				return nil, err
 			}

@@ -288,7 +288,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 	case *programTraining:
 		f.Warnings = append(f.Warnings, w.plan.Warnings()...)
 		f.IsEdited = e.isEdited
-		f.Learner, err = w.learner(ctx, fmt.Sprint("-away-", away, "-seed-", seed), !e.isSavedByFirstRelease())
+		f.Learner, err = w.learner(ctx, fmt.Sprint("-away-", away, "-seed-", seed))
 	default:
 		f.Learner = sweep.Task{Program: s.program, Splits: s.splits}
 	}
@@ -297,7 +297,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 
 // learner returns the programs of one run, which have folders of their own. Runs overlap in time and have different tables, so
 // each also gets a study name of its own, from which a program may build the paths of its scratch files.
-func (x *programTraining) learner(ctx context.Context, studySuffix string, withCurve bool) (sweep.Learner, error) {
+func (x *programTraining) learner(ctx context.Context, studySuffix string) (sweep.Learner, error) {
 	run, err := newProgramTraining(x.programOptions)
 	if err != nil {
 		return nil, err
@@ -325,7 +325,6 @@ func (x *programTraining) learner(ctx context.Context, studySuffix string, withC
 		Tables:    x.Tables,
 		Tests:     x.tests,
 		Variables: x.variables,
-		WithCurve: withCurve,
 		SaveFiles: func(final []byte, dir string) error {
 			run.conclude(ctx, final, studySuffix)
 			run.reportOutput(ctx)

@@ -60,26 +60,21 @@ func newTiming(m Manifest, file input.File) *sweep.Timing {
 	}
 }
 
-// isSavedByFirstRelease reports whether the manifest is a run that 0.6.0, the first release with sweeps, has saved. Such a run repeats
-// as it was: its seed does not reach an nnet, and its program scores only the kept model.
-func (m *Manifest) isSavedByFirstRelease() bool { return m.Replay != nil && m.Replay.Release == "" }
+// maxNetworkSeed is the largest seed that nnet takes.
+const maxNetworkSeed = 1 << 53
 
-// seedsNetworks reports whether the manifest's seed draws the initial weights of an nnet.
-func (m *Manifest) seedsNetworks() bool { return m.timedKey() != "" && !m.isSavedByFirstRelease() }
-
-// withSeed returns the manifest of one seed.
+// withSeed returns the manifest of one seed. In a sweep that seed also draws the initial weights of each network that names none.
 func (e *experiment) withSeed(seed uint64) Manifest {
 	m := e.Manifest
 	m.Study.Seed = seed
 	m.Study.Analysis = maps.Clone(m.Study.Analysis)
 	for title, text := range m.Study.Analysis {
-		if e.savedBy(e.file) == "" { // the option split decides on the test patients, and a saved run must have it
-			text = nnetcall.With(text, nnetcall.Defaults(text, m.Study.Privacy != nil, m.Study.Reveal != "")...)
+		// The option split decides on the test patients, so a saved run must have the defaults.
+		text = nnetcall.Renew(nnetcall.With(text, nnetcall.Defaults(text, m.Study.Privacy != nil, m.Study.Reveal != "")...))
+		if call, isNetwork := nnetcall.Read(text); isNetwork && !call.Has("seed") && m.timedKey() != "" {
+			text = nnetcall.With(text, nnetcall.Option{Name: "seed", Value: fmt.Sprint(seed % maxNetworkSeed)})
 		}
-		m.Study.Analysis[title] = nnetcall.Renew(text)
-	}
-	if m.seedsNetworks() {
-		m.Study.Analysis = seedingOf(e.savedBy(e.file)).Networks(m.Study.Analysis, seed)
+		m.Study.Analysis[title] = text
 	}
 	return m
 }
@@ -96,13 +91,13 @@ func (e *experiment) single(away float64, seed uint64) Manifest {
 	return m
 }
 
-// defaultsRelease returns the release whose defaults the runs have. A saved run keeps its own when it is saved again.
-func (e *experiment) defaultsRelease() string { return cmp.Or(e.savedBy(e.file), node.Version) }
+// release returns the release that the runs name. A saved run keeps its own when it is saved again, since it keeps that release's pack.
+func (e *experiment) release() string { return cmp.Or(e.savedBy(e.file), node.Version) }
 
 // Inputs returns the run's manifest, with the version of this program and the digests of the files that it reads.
 func (e *experiment) Inputs(away float64, seed uint64) ([]byte, error) {
 	text, err := encodeManifest(e.single(away, seed))
-	return slices.Concat([]byte(node.Version+e.opt.Mode+e.defaultsRelease()), text, e.files), err
+	return slices.Concat([]byte(node.Version+e.opt.Mode+e.release()), text, e.files), err
 }
 
 // ReplayFile returns the manifest of a run with the sets of its sums.
@@ -122,13 +117,10 @@ func (e *experiment) ReplayFile(run *sweep.Run, folder string) ([]byte, error) {
 	onNodes := "real nodes run the same absences."
 	if run.Finished && m.Study.Privacy == nil && (m.Study.External == nil || m.Study.External.Rank == 0) {
 		onNodes = "real nodes sum the sets below [replay], and must end in the same state."
-		m.Replay = &ManifestReplay{Sets: run.Sets(), State: run.State, Release: e.defaultsRelease()}
-		if e.isSavedByFirstRelease() {
-			m.Replay.Release = ""
-		}
+		m.Replay = &ManifestReplay{Sets: run.Sets(), State: run.State, Release: e.release()}
 	}
 
-	head := "# One run of a sweep by release " + e.defaultsRelease() + ". `hospital-node sim FILE` simulates it again.\n" +
+	head := "# One run of a sweep by release " + e.release() + ". `hospital-node sim FILE` simulates it again.\n" +
 		"# With --mode virtual, " + onNodes + "\n"
 	text, err := encodeManifest(m)
 	return append([]byte(head), text...), err

@@ -16,21 +16,9 @@ import (
 // Federation is what the defaults depend on, besides the study.
 type Federation struct {
 	Thresholds protocol.Thresholds
-	Without    NewKeys // that a saved run does without
 
 	// Carried says whether the training that a study repeats has carried gradients, or returns nil if it repeats none. It may be nil.
 	Carried func(*Study) *bool
-}
-
-// NewKeys is a set of the defaults that can be withheld.
-type NewKeys struct {
-	Colluders   bool // the quorum that this key asks for
-	Selection   bool
-	Stopping    bool
-	Carry       bool
-	CarryByAll  bool // the condition that all networks can carry; in 0.8.0 one was enough
-	CallOptions bool // those of nnet
-	Masked      bool // the scheme of a federation that tolerates Byzantine members
 }
 
 // maxSteps bounds the defaults that one study can take. Each is taken once, so only a fault in [nextDefault] can reach it.
@@ -38,7 +26,7 @@ const maxSteps = 32
 
 // Complete returns a study with all the defaults that it lacks. It must not be settled yet. read reads the files that it names.
 func Complete(s *Study, f Federation, read func(name string) ([]byte, error)) (*Study, error) {
-	s, err := withCallOptions(s, f, read)
+	s, err := withCallOptions(s, read)
 	if err != nil {
 		return nil, err
 	}
@@ -62,15 +50,14 @@ func Complete(s *Study, f Federation, read func(name string) ([]byte, error)) (*
 
 // nextDefault is one step of [Complete]. It returns the study's text with one more default, or nil if it lacks none but the scheme.
 func nextDefault(s *Study, f Federation) []byte {
-	quorum := QuorumForColluders(s, f.Thresholds)
-	if quorum != "" && !f.Without.Colluders {
+	if quorum := QuorumForColluders(s, f.Thresholds); quorum != "" {
 		return defaults.WithQuorum(s.Text(), quorum)
 	}
 
 	switch {
 	case s.DefaultsToSafeQuorum(f.Thresholds):
 		return defaults.WithSafeQuorum(s.Text())
-	case !f.Without.Selection && s.DefaultsToFullest():
+	case s.DefaultsToFullest():
 		return defaults.WithFullest(s.Text())
 	}
 	if text := withPrivateDefaults(s, f.Thresholds); text != nil {
@@ -78,7 +65,7 @@ func nextDefault(s *Study, f Federation) []byte {
 	}
 
 	switch {
-	case !f.Without.Stopping && s.Stopping == "" && mayStopEarly(s, f.Thresholds):
+	case s.Stopping == "" && mayStopEarly(s, f.Thresholds):
 		return defaults.WithStoppingForAll(s.Text())
 	case defaultsToCarry(s, f):
 		return defaults.WithCarry(s.Text())

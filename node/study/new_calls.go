@@ -6,11 +6,11 @@ import (
 
 // withCallOptions returns the study with the default options in each call of nnet, and refuses a method that is retired. The other
 // defaults depend on these calls.
-func withCallOptions(s *Study, f Federation, read func(name string) ([]byte, error)) (*Study, error) {
+func withCallOptions(s *Study, read func(name string) ([]byte, error)) (*Study, error) {
 	if err := s.RetiredIfNew(); err != nil {
 		return nil, err
 	}
-	if s.Asks() && !f.Without.CallOptions && s.Questions().Weights() > 0 {
+	if s.Asks() && s.Questions().Weights() > 0 {
 		var err error
 		if s, err = Parse(defaults.WithCallOptions(s.Text()), read); err != nil {
 			return nil, err

@@ -12,7 +12,7 @@ import (
 // differ by just that hospital's gradient. The default avoids such a pair, within the study and with the one that it repeats. Where it
 // cannot avoid both, the repeat decides, because that pair is certain, and approvers are warned of the other.
 func defaultsToCarry(s *Study, f Federation) bool {
-	if f.Without.Carry || s.Carry != nil || s.Kind() != Questions || !s.Questions().CanCarry() {
+	if s.Carry != nil || s.Kind() != Questions || !s.Questions().CanCarry() {
 		return false
 	}
 	if f.Carried != nil {
@@ -20,11 +20,11 @@ func defaultsToCarry(s *Study, f Federation) bool {
 			return *carried
 		}
 	}
-	return f.Without.CarryByAll || AllCanCarry(s.Questions())
+	return allCanCarry(s.Questions())
 }
 
-// AllCanCarry reports whether the key carry applies to every network among the questions.
-func AllCanCarry(questions analysis.Together) bool {
+// allCanCarry reports whether the key carry applies to every network among the questions.
+func allCanCarry(questions analysis.Together) bool {
 	return !slices.ContainsFunc(questions, func(q *analysis.Question) bool {
 		alone := analysis.Together{q}
 		return alone.Weights() > 0 && !alone.CanCarry()

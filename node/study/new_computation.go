@@ -25,7 +25,7 @@ func withComputation(s *Study, read func(name string) ([]byte, error)) (*Study, 
 // one would get. carry does not count, since it depends on the proposer's earlier studies.
 func LacksDefaults(s *Study, t protocol.Thresholds, read func(name string) ([]byte, error)) bool {
 	f := Federation{Thresholds: t}
-	if completed, err := withCallOptions(s, f, read); err != nil || !bytes.Equal(completed.Text(), s.Text()) {
+	if completed, err := withCallOptions(s, read); err != nil || !bytes.Equal(completed.Text(), s.Text()) {
 		return true
 	}
 

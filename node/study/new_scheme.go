@@ -10,7 +10,7 @@ import (
 // whereas it takes f+1 under masked. The automatic choice cannot take that into account: it is made again at every start, and must
 // stay the same for stored studies.
 func withMasked(s *Study, f Federation, read func(name string) ([]byte, error)) *Study {
-	if f.Without.Masked || f.Thresholds.Liars == 0 {
+	if f.Thresholds.Liars == 0 {
 		return nil
 	}
 	text := defaults.WithMasked(s.Text())

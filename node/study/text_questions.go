@@ -75,11 +75,8 @@ func Operands(question string) (names []formula.Expr) {
 }
 
 // Respell replaces the columns' names in a question, such as Age, by those of the dictionary's variables. The rest stays as it was typed.
-// only, unless it is nil, selects the names.
-func Respell(question string, d *table.Dictionary, only func(name string) bool) string {
-	return respell(question, d, func(name string) bool {
-		return name != "hospital" && (only == nil || only(name)) // of strata(hospital)
-	})
+func Respell(question string, d *table.Dictionary) string {
+	return respell(question, d, func(name string) bool { return name != "hospital" }) // of strata(hospital)
 }
 
 // RespellOutcome is Respell for the left side of a formula, where hospital can only be a column.

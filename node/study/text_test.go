@@ -23,7 +23,7 @@ rate      = { range = [0, 9] }
 		"lm(Rate ~ Age, subset = ASA_class == 'Rate')": "lm(rate ~ Age, subset = asa_class == 'Rate')",
 		"lm(Rate ~": "lm(Rate ~",
 	} {
-		if got := Respell(typed, d, nil); got != want {
+		if got := Respell(typed, d); got != want {
 			t.Errorf("%s became %s, want %s", typed, got, want)
 		}
 	}

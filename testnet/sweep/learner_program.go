@@ -24,7 +24,6 @@ type Program struct {
 	Tables    []*table.Table
 	Tests     [][]bool
 	Variables []string // that the program gets
-	WithCurve bool     // score the models of some rounds, and not only the kept one
 	// Output returns the end of what a hospital's program has written, for errors.
 	Output func(protocol.Party) string
 	// SaveFiles lets scripts run to their end with the last state, and keeps what the programs have written in a folder.
@@ -77,7 +76,7 @@ const (
 // for instance by drawing from the program's random numbers.
 func (p *Program) Observe(state []byte) *Scores {
 	result, err := p.Plan.Result(state)
-	if err != nil || len(p.Plan.Metrics) == 0 || !p.WithCurve {
+	if err != nil || len(p.Plan.Metrics) == 0 {
 		return nil // Result reports the error
 	}
 

@@ -2,7 +2,6 @@ package sweep
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -38,24 +37,6 @@ func TestPausesAreDividedByCause(t *testing.T) {
 		for cause, want := range hours {
 			near(t, fmt.Sprintf("with %q, the hours of cause %d", keys, cause), run.Waited[cause].Hours(), want, 0.01)
 		}
-	}
-}
-
-func TestAnExplicitSeedOfANetworkWins(t *testing.T) {
-	got := Seeding{}.Networks(map[string]string{"a": "nnet(y ~ seed, hidden = c(2, 2))", "b": "nnet(y ~ x, seed=3)", "c": "lm(y ~ x)"}, 7)
-	want := map[string]string{"a": "nnet(y ~ seed, hidden = c(2, 2), seed = 7)", "b": "nnet(y ~ x, seed=3)", "c": "lm(y ~ x)"}
-	if !maps.Equal(got, want) {
-		t.Errorf("got %v, want %v", got, want)
-	}
-}
-
-func TestAWrappedNetworkIsSeededExceptInARunOfAnEarlierRelease(t *testing.T) {
-	typed := map[string]string{"a": "summary(nnet(y ~ x))"}
-	if got, want := (Seeding{}).Networks(typed, 7)["a"], "summary(nnet(y ~ x, seed = 7))"; got != want {
-		t.Errorf("got %s, want %s", got, want)
-	}
-	if got := (Seeding{SkipsWrapped: true}).Networks(typed, 7); !maps.Equal(got, typed) {
-		t.Errorf("got %v, want %v", got, typed)
 	}
 }
 

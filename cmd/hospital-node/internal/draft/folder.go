@@ -153,14 +153,14 @@ func (f *Folder) write(r Request) (err error) {
 			return err
 		}
 		call = f.Model.Call
-		questions = []string{study.Respell(call.Text, f.Data.Dictionary, nil)}
+		questions = []string{study.Respell(call.Text, f.Data.Dictionary)}
 		asTyped = []string{f.Model.TypedCall()}
 	default:
 		if err := cohort.CheckTwins(f.Data.Dictionary, f.Data.LeftOut, cohort.NamesIn(r.Questions)); err != nil {
 			return err
 		}
 		for _, question := range r.Questions {
-			questions = append(questions, study.Respell(question, f.Data.Dictionary, nil))
+			questions = append(questions, study.Respell(question, f.Data.Dictionary))
 		}
 		asTyped = questions
 	}

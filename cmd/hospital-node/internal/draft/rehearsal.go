@@ -170,7 +170,7 @@ func checkGuesses(r Request, drafted *table.Dictionary, text []byte) error {
 	for _, question := range r.Questions {
 		ask := func(d *table.Dictionary) error {
 			c := analysis.Context{Dictionary: d, Private: r.Keys.Privacy != nil}
-			_, err := analysis.Ask(study.Respell(question, d, nil), c)
+			_, err := analysis.Ask(study.Respell(question, d), c)
 			return err
 		}
 		if err := ask(drafted); err != nil && ask(written) == nil {
