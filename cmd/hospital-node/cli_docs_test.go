@@ -40,6 +40,19 @@ func TestCommandLineIsDocumented(t *testing.T) {
 	golden.Compare(t, filepath.Join("..", "..", "docs", "reference", "cli.md"), b.String())
 }
 
+func TestTheHelpShowsSwitchesWithoutValues(t *testing.T) {
+	for _, line := range []string{"--help", "status --help", "help status", "demo --help", "help demo --all", "data"} {
+		var help strings.Builder
+		root := newRoot(&cli.App{})
+		root.SetOut(&help)
+		root.SetArgs(strings.Fields(line))
+		require.NoError(t, root.Execute())
+		if !strings.Contains(help.String(), "\n      --") || strings.Contains(help.String(), "true|false") {
+			t.Errorf("%s prints\n%s", line, &help)
+		}
+	}
+}
+
 func everyFlag(c *cobra.Command, look func(*cobra.Command, *pflag.Flag)) {
 	c.LocalFlags().VisitAll(func(f *pflag.Flag) { look(c, f) })
 	for _, sub := range c.Commands() {

@@ -56,6 +56,7 @@ func newHelp() *cobra.Command {
 // of the flags to list, in order and separated by spaces.
 func setShortHelp(cmd *cobra.Command, introduction, examples, commonFlags string) {
 	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
+		plainSwitches(cmd)
 		var common pflag.FlagSet
 		for name := range strings.FieldsSeq(commonFlags) {
 			common.AddFlag(cmd.Flag(name))
@@ -68,11 +69,23 @@ func setShortHelp(cmd *cobra.Command, introduction, examples, commonFlags string
 	})
 }
 
+// plainSwitches lets the help show a command's switches as --json. pflag appends [=true|false] to each value with the method IsBoolFlag.
+func plainSwitches(cmd *cobra.Command) {
+	for _, flags := range []*pflag.FlagSet{cmd.LocalFlags(), cmd.InheritedFlags()} {
+		flags.VisitAll(func(f *pflag.Flag) {
+			if f.Value.Type() == "bool" {
+				f.Value = struct{ pflag.Value }{f.Value}
+			}
+		})
+	}
+}
+
 // groupHelp replaces the help of the root. Cobra's own groups would sort the commands by alphabet and could not fold a group away.
 func groupHelp(root *cobra.Command) {
 	standard := root.HelpFunc()
 	root.SetHelpFunc(func(cmd *cobra.Command, args []string) {
 		if cmd.HasParent() {
+			plainSwitches(cmd)
 			standard(cmd, args)
 			return
 		}
@@ -101,6 +114,7 @@ func printRootHelp(w io.Writer, root *cobra.Command, all bool) {
 	}
 
 	root.InitDefaultHelpFlag()
+	plainSwitches(root)
 	fmt.Fprintf(w, "\nFlags:\n%s\n`hospital-node help COMMAND` explains a command.", root.LocalFlags().FlagUsages())
 
 	if !all {
