@@ -197,22 +197,6 @@ func TestCoxOfLargeFrequenciesIsRefused(t *testing.T) {
 	}
 }
 
-// Times in tenths of a day give the life table more cells, and the same fit.
-func TestDelayedEntryWithFineTimes(t *testing.T) {
-	long.SkipIfShort(t)
-
-	const text = "coxph(Surv(visits*150, days, died) ~ age)"
-	d, tables := codedWard(t)
-	want := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
-
-	d.Find("days").Step = 0.1
-	got := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
-	if len(got.Terms) != 1 || len(want.Terms) != 1 {
-		t.Fatalf("refused: %q, %q", got.Refused, want.Refused)
-	}
-	near(t, text, got.Terms[0].Estimate, float64(want.Terms[0].Estimate), 1e-8)
-}
-
 func TestWithTakesNamedArguments(t *testing.T) {
 	got, err := Parse("pool(with(expr = lm(bmi ~ age), data = mice(ward, m = 3, print = FALSE)))")
 	require.NoError(t, err)

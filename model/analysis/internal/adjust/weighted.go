@@ -25,7 +25,7 @@ type weighted struct {
 	engine.Method
 	weighting
 	spec  *engine.Spec // whose groups are counted
-	exact bool         // one person has all tables: nothing is hidden, and the largest weight has all its digits
+	exact bool         // one person has all tables: no group is refused
 }
 
 // weightState returns the part of the state that belongs to the weights, under the prefix engine.KeyWeighting, plus the counts of
@@ -55,8 +55,6 @@ func (w weighted) Step(state engine.State) engine.Step {
 		return engine.Step{}
 	case ofWeights[engine.KeyLargest] == nil:
 		s = w.boundStep(w.groups(state)).Under(engine.KeyWeighting)
-	case w.exact && ofWeights.Scalar(keyRefined) < refinements:
-		s = refineStep(ofWeights).Under(engine.KeyWeighting)
 	case !w.exact && ofWeights[engine.KeySizes] == nil:
 		s = sizeStep(w.groups(state), ofWeights[engine.KeyLargest]).Under(engine.KeyWeighting)
 	case ofWeights[keyTotals] == nil:
@@ -87,19 +85,11 @@ func (w weighted) propensityStep(s engine.Step) engine.Step {
 
 // boundStep counts the hospitals by the bound that their largest weight in each group is below.
 func (w weighted) boundStep(groups []engine.WeightedGroup) engine.Step {
-	bin := func(largest float64) int {
-		step := weightBounds - 1
-		for step > 0 && w.bound(step) < largest {
-			step--
-		}
-		return step
-	}
-
 	return engine.Step{
 		Len: weightBounds * len(groups),
 		Local: func(rows *table.Table) (part []float64) {
 			for _, g := range groups {
-				part = append(part, largestWeightBin(g.Patients(rows), weightBounds, bin)...)
+				part = append(part, w.largestWeightBin(g.Patients(rows))...)
 			}
 			return part
 		},
@@ -111,26 +101,7 @@ func (w weighted) boundStep(groups []engine.WeightedGroup) engine.Step {
 					largest[len(largest)-1] = 0 // the group is empty
 				}
 			}
-			// The first group is all patients. refineStep narrows down its largest weight, starting from the interval from 0 to this bound.
-			return ofWeights.With(engine.KeyLargest, largest...).With(keyWidth, largest[0]), engine.CheckCounts(sum)
-		},
-	}
-}
-
-// refineStep finds three more digits of the largest weight of all.
-func refineStep(ofWeights engine.State) engine.Step {
-	return engine.Step{
-		Len: refinementBins,
-		Local: func(rows *table.Table) []float64 {
-			return largestWeightBin(rows, refinementBins, func(largest float64) int {
-				return int((ofWeights.Scalar(engine.KeyLargest) - largest) / ofWeights.Scalar(keyWidth) * refinementBins)
-			})
-		},
-		Apply: func(ofWeights engine.State, sum []float64) (engine.State, error) {
-			width := ofWeights.Scalar(keyWidth) / refinementBins
-			largest := ofWeights.Scalar(engine.KeyLargest) - float64(float64(firstOccupied(sum))*width)
-			ofWeights = ofWeights.With(engine.KeyLargest, largest).With(keyWidth, width)
-			return ofWeights.With(keyRefined, ofWeights.Scalar(keyRefined)+1), engine.CheckCounts(sum)
+			return ofWeights.With(engine.KeyLargest, largest...), engine.CheckCounts(sum)
 		},
 	}
 }
@@ -149,13 +120,8 @@ func sizeStep(groups []engine.WeightedGroup, largest []float64) engine.Step {
 	})
 }
 
-// The largest weight is first placed among weightBounds geometric bounds. An exact question then narrows it down in refinements rounds
-// of refinementBins bins each.
-const (
-	weightBounds   = 96
-	refinementBins = 1000
-	refinements    = 3
-)
+// weightBounds is the number of geometric bounds among which the largest weight is placed.
+const weightBounds = 96
 
 // bound returns the largest possible weight times 2^(−step/4). The table of fourth roots gives it the same bits everywhere. Propensity
 // weights have no declared range, and start from 2¹⁶.
@@ -168,11 +134,18 @@ func (w weighted) bound(step int) float64 {
 }
 
 // largestWeightBin returns a vector with a 1 in the bin of this hospital's largest weight, or zeros if it has no patients.
-func largestWeightBin(rows *table.Table, bins int, of func(largest float64) int) []float64 {
-	part := make([]float64, bins)
-	if rows.Rows > 0 {
-		part[min(max(of(slices.Max(engine.WeightsOf(rows))), 0), bins-1)] = 1
+func (w weighted) largestWeightBin(rows *table.Table) []float64 {
+	part := make([]float64, weightBounds)
+	if rows.Rows == 0 {
+		return part
 	}
+
+	largest := slices.Max(engine.WeightsOf(rows))
+	step := weightBounds - 1
+	for step > 0 && w.bound(step) < largest {
+		step--
+	}
+	part[step] = 1
 	return part
 }
 
@@ -231,11 +204,9 @@ func (w weighted) Result(state engine.State) result.Answer {
 
 	// The effective sample size is Kish's, (Σw)²/Σw².
 	summary := &result.Weights{Largest: result.Number(ofWeights.Scalar(engine.KeyLargest))}
-	smallestArm := math.Inf(1)
 	for _, arm := range armWeightsOf(ofWeights) {
 		summary.Sum += result.Number(arm.total)
 		summary.Effective = append(summary.Effective, result.Number(arm.total*arm.total/arm.squares))
-		smallestArm = min(smallestArm, arm.total)
 	}
 
 	// Only a Cox model with a piecewise baseline hazard has Ends, and Errors is nil for model-based standard errors: see
@@ -254,11 +225,7 @@ func (w weighted) Result(state engine.State) result.Answer {
 		}
 	}
 
-	// An exact question is not refused for a dominant weight, so it warns instead.
 	note := ""
-	if w.exact && ofWeights.Scalar(engine.KeyLargest) > smallestArm/disclosure.FewestPatients {
-		note = " The largest weight is more than a tenth of a group's total weight: the answer rests on few patients."
-	}
 	if w.mayBeNegative {
 		note += " Patients with a negative weight, if any, are left out as missing; R stops with an error."
 	}

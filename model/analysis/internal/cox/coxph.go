@@ -97,7 +97,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	case len(p.Design.Columns) == 0 && !(o.LikelihoodOnly && p.Design.ByHospital):
 		// A stratified model without columns is allowed as the null model of a likelihood ratio test.
 		return nil, right.Errorf("besides strata(hospital) there is nothing to estimate")
-	case !p.Design.ByHospital && p.Entry != nil && (!p.exact || p.outcome != nil):
+	case !p.Design.ByHospital && p.Entry != nil:
 		return nil, right.Errorf("add + strata(hospital): with delayed entry, a patient could otherwise be the only one at risk " +
 			"in an interval")
 	}
@@ -125,7 +125,7 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 	if !p.Design.ByHospital {
 		model := Piecewise{Model: p}
 		if p.Design.Strata != nil {
-			if model.by, err = o.Crossing(p.Design.Strata, engine.MaxColumns); err != nil {
+			if model.by, err = o.Crossing(p.Design.Strata); err != nil {
 				return nil, err
 			}
 			spec.Needs = engine.Union(spec.Needs, []string{model.by.Name})

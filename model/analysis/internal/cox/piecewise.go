@@ -36,8 +36,6 @@ type Piecewise struct {
 const (
 	minEvents    = disclosure.FewestPatients // in an interval
 	maxIntervals = 50
-	// With delayed entry or time-dependent covariates the risk set changes quickly, so that intervals have to be shorter.
-	maxEntryIntervals = 200
 
 	// Where one person has all tables, fewer than fewEvents get an interval for each event or two.
 	fewEvents = 100
@@ -94,14 +92,11 @@ func (p Piecewise) eventsPerInterval(state engine.State) float64 {
 	}
 
 	least := events / maxIntervals
-	if p.Entry != nil {
-		least = events / maxEntryIntervals
-	}
 	if p.by != nil {
 		least = min(least, own/intervalsPerStratum)
 	}
 	// No disclosure rule applies to an exact table, so it gets shorter intervals where those of minEvents would be too coarse.
-	if p.pooledTable().Exact && (events < fewEvents || p.by != nil || p.Entry != nil) {
+	if p.pooledTable().Exact && (events < fewEvents || p.by != nil) {
 		fewest = 1
 	}
 
@@ -245,32 +240,16 @@ type spell struct {
 	Expected float64
 }
 
-// entry returns the last time of the life table at which a patient was not yet at risk. Delayed entry needs an exact table, whose
-// hazard does not grow between its times.
-func (p Piecewise) entry(b baselineHazard, rows *table.Table, row int) float64 {
-	if p.Entry == nil {
-		return b.time[0]
-	}
-
-	at, found := slices.BinarySearch(b.time, p.pooledTable().EntryTime(rows.Columns[p.Entry.Name][row]))
-	if !found {
-		at--
-	}
-
-	return b.time[at]
-}
-
 // spells returns the exposure, by interval, of a patient who exits at a given time.
 func (p Piecewise) spells(ends []float64, b baselineHazard, rows *table.Table, row int, to float64) (list []spell) {
 	begin := b.time[0]
 	died := rows.Columns[p.Event.Name][row] == 1
 	other := p.outcome != nil && !died && rows.Columns[p.outcome.Name][row] != 0
 	day, _ := slices.BinarySearch(b.time, to)
-	entry := p.entry(b, rows, row)
 
 	list = make([]spell, 0, len(ends))
 	for i, end := range ends {
-		expected := b.interpolate(b.hazard, min(to, end)) - b.interpolate(b.hazard, min(to, max(begin, entry)))
+		expected := b.interpolate(b.hazard, min(to, end)) - b.interpolate(b.hazard, min(to, begin))
 
 		// Efron's correction for the events that are tied with the patient's own.
 		if died && to > begin && to <= end {

@@ -363,7 +363,7 @@ func (b intervals) labels() (labels []string) {
 
 // Crossing derives the category of all combinations of several, the last one changing fastest. Its levels are their labels, such
 // as "sex=male, arm=new". One category is returned as it is.
-func (c Call) Crossing(variables []*table.Variable, maxCells int) (*table.Variable, error) {
+func (c Call) Crossing(variables []*table.Variable) (*table.Variable, error) {
 	if len(variables) == 1 {
 		return variables[0], nil
 	}
@@ -371,8 +371,8 @@ func (c Call) Crossing(variables []*table.Variable, maxCells int) (*table.Variab
 	d := &Derivation{Variable: &table.Variable{Levels: []string{""}}, sparse: true}
 	var columns []func(*table.Table) []float64
 	for _, v := range variables {
-		if len(d.Levels)*len(v.Levels) > maxCells {
-			return nil, c.Errorf("these categories have more than %d combinations: leave one out", maxCells)
+		if len(d.Levels)*len(v.Levels) > engine.MaxColumns {
+			return nil, c.Errorf("these categories have more than %d combinations: leave one out", engine.MaxColumns)
 		}
 
 		var levels []string

@@ -13,5 +13,4 @@ const (
 	keyCounts         = "counts"          // the life table
 	keyBlocks         = "blocks"          // of an exact table, the blocks of the grid that have patients
 	keyBlockSize      = "block size"      // and how many times of the grid each covers
-	keyCells          = "cells"           // the patients in each combination of groups and strata
 )

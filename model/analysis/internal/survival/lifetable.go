@@ -18,7 +18,6 @@ type LifeTable struct {
 	Outcome
 	By    *table.Variable // nil: all patients are one group
 	Exact bool            // a row for every time, as in an exact question
-	kept  []int           // the levels of By that are groups; nil: all
 }
 
 // maxCells bounds the times of a table.
@@ -31,11 +30,8 @@ func (l Outcome) IsDiscrete() bool {
 
 // Groups returns the number of groups.
 func (l LifeTable) Groups() int {
-	switch {
-	case l.By == nil:
+	if l.By == nil {
 		return 1
-	case l.kept != nil:
-		return len(l.kept)
 	}
 	return len(l.By.Levels)
 }
@@ -97,9 +93,6 @@ func (l LifeTable) ExitTimes(state engine.State, rows *table.Table) []float64 {
 	}
 	return times
 }
-
-// EntryTime returns the time of an exact table after which a patient is at risk.
-func (l LifeTable) EntryTime(time float64) float64 { return float64(l.entryCell(time)) * l.step() }
 
 // ends returns the last time of each interval, as an index on the grid.
 func (l LifeTable) ends(state engine.State) (ends []int) {
@@ -179,12 +172,7 @@ func (l LifeTable) GroupOf(rows *table.Table, i int) int {
 	if l.By == nil {
 		return 0
 	}
-
-	level := int(rows.Columns[l.By.Name][i])
-	if l.kept != nil {
-		level, _ = slices.BinarySearch(l.kept, level)
-	}
-	return level
+	return int(rows.Columns[l.By.Name][i])
 }
 
 // TimePoint is a row of a life table, with counts by group.
