@@ -15,6 +15,7 @@ import (
 	"github.com/multiformats/go-multistream"
 	"github.com/quic-go/quic-go"
 
+	"consilium/internal/base/clock"
 	"consilium/node/streams"
 	"consilium/protocol"
 )
@@ -72,15 +73,8 @@ func (d *failureDetector) start() {
 	streams.Handle(h.Host, livenessProtocol, streams.Members(h), d.serve)
 	streams.Handle(h.Host, suspicionProtocol, streams.Members(h), d.receiveReport)
 	h.Go(func() {
-		tick := time.NewTicker(livenessTick)
-		defer tick.Stop()
-		for {
-			select {
-			case <-h.ctx.Done():
-				return
-			case <-tick.C:
-				d.tick()
-			}
+		for range clock.Ticks(h.ctx, livenessTick) {
+			d.tick()
 		}
 	})
 }

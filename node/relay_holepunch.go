@@ -14,6 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	"github.com/multiformats/go-multiaddr"
 
+	"consilium/internal/base/clock"
 	"consilium/protocol"
 )
 
@@ -75,17 +76,8 @@ func (p *holePuncher) start() error {
 // itself, because libp2p races QUIC against TCP and keeps only the winner.
 func (p *holePuncher) keepObserver() {
 	h := p.hospital
-	tick := time.NewTicker(h.Every(time.Second))
-	defer tick.Stop()
-
 	var retry punchBackoff
-	for {
-		select {
-		case <-h.ctx.Done():
-			return
-		case <-tick.C:
-		}
-
+	for range clock.Ticks(h.ctx, h.Every(time.Second)) {
 		observer, address := p.missingObserver()
 		if address == nil || !retry.isDue() {
 			continue
@@ -183,17 +175,8 @@ func (p *holePuncher) serve() {
 // keepPunching tries for a direct connection whenever a member is connected only through relays, with exponential backoff.
 func (p *holePuncher) keepPunching(service *holepunch.Service, turns *Turns, party protocol.Party) {
 	h := p.hospital
-	tick := time.NewTicker(h.Every(time.Second))
-	defer tick.Stop()
-
 	var retry punchBackoff
-	for {
-		select {
-		case <-h.ctx.Done():
-			return
-		case <-tick.C:
-		}
-
+	for range clock.Ticks(h.ctx, h.Every(time.Second)) {
 		if !h.IsConnected(party) {
 			retry = punchBackoff{} // it may return behind another NAT
 			continue

@@ -70,13 +70,7 @@ func Save(folder string, lines []string) error {
 }
 
 // Read returns the lines that were saved in a folder. They are nil without a file, and empty if a check has found nothing.
-func Read(folder string) ([]string, error) {
-	text, err := durable.ReadFile(filepath.Join(folder, File))
-	if text == nil || err != nil {
-		return nil, err
-	}
-	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), nil
-}
+func Read(folder string) ([]string, error) { return durable.ReadLines(filepath.Join(folder, File)) }
 
 func label(v *table.Variable) string { return words.Capital(cmp.Or(v.Label, v.Name)) }
 

@@ -4,9 +4,7 @@
 package outofrange
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -71,10 +69,4 @@ func Save(folder string, sentences []string) error {
 }
 
 // Read returns the sentences that were saved in a folder, if any.
-func Read(folder string) ([]string, error) {
-	text, err := os.ReadFile(filepath.Join(folder, File))
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), err
-}
+func Read(folder string) ([]string, error) { return durable.ReadLines(filepath.Join(folder, File)) }

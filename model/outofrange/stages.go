@@ -14,9 +14,8 @@ import (
 // merges the stages that a flag tells apart, or leaves out a flag that a stage determines. The proposer's table alone decides on that, and
 // may only show a local habit.
 type MergedStages struct {
-	Input, Flag string
-	Warning     string // for lay readers
-	Without     string // the input that --without has to name so that the model is right
+	Input   string
+	Warning string // for lay readers
 }
 
 // MergedConsent begins the code of the consent that a partner's approval needs in that case. The input's name follows.
@@ -41,7 +40,7 @@ func FindMergedStages(t *table.Table, questions []string) (found []MergedStages)
 			warning := fmt.Sprintf("%s: the model tells %s apart only by %s, which does not follow it in your table. That can make the "+
 				"model wrong, so ask the proposer to add `--without %s`.",
 				label(stage), words.And(lists[nnetcall.Merged][stage.Name]), label(t.Dictionary.Entries(by)[0]), words.Shell(by[0]))
-			found = append(found, MergedStages{stage.Name, by[0], warning, by[0]})
+			found = append(found, MergedStages{stage.Name, warning})
 		}
 	}
 	return found
@@ -60,7 +59,7 @@ func findLostFlag(t *table.Table, stage table.Entry, subtracted []string) []Merg
 			warning := fmt.Sprintf("%s is missing in %s with %s = %s, which the study leaves out. They would get the commonest answer, so "+
 				"fill these gaps, or ask the proposer to add `--without %s`.", label(stage), words.Count(c.unstaged[other], "row"),
 				label(t.Dictionary.Entries([]string{name})[0]), t.Dictionary.Find(name).Levels[other], words.Shell(stage.Name))
-			return []MergedStages{{stage.Name, name, warning, stage.Name}}
+			return []MergedStages{{stage.Name, warning}}
 		}
 	}
 	return nil

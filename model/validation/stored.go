@@ -2,7 +2,6 @@ package validation
 
 import (
 	"path/filepath"
-	"strings"
 
 	"consilium/internal/base/durable"
 )
@@ -11,10 +10,4 @@ import (
 const File = "validation.txt"
 
 // Read returns the lines of [File] in a folder of results, or nil if it has none.
-func Read(folder string) ([]string, error) {
-	text, err := durable.ReadFile(filepath.Join(folder, File))
-	if text == nil || err != nil {
-		return nil, err
-	}
-	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), nil
-}
+func Read(folder string) ([]string, error) { return durable.ReadLines(filepath.Join(folder, File)) }

@@ -11,6 +11,7 @@ import (
 	pubsub "github.com/libp2p/go-libp2p-pubsub"
 	"github.com/libp2p/go-libp2p/core/peer"
 
+	"consilium/internal/base/clock"
 	"consilium/protocol"
 )
 
@@ -308,16 +309,7 @@ func (g *gossip) repairSilence(ctx context.Context) {
 		answered int32
 	}
 	missing := map[protocol.Party]silence{}
-	tick := time.NewTicker(watchInterval)
-	defer tick.Stop()
-
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-
+	for range clock.Ticks(ctx, watchInterval) {
 		unsubscribed := protocol.NewSet(g.unsubscribed()...)
 		for party := range missing {
 			if !unsubscribed.Has(party) {

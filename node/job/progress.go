@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/internal/base/words"
 	"consilium/model"
 	"consilium/node"
@@ -164,17 +165,9 @@ const staying = "The study is finished. This node stays for slower hospitals; Ct
 
 // watch names the missing hospitals when a round takes long. It stops the job at the Timeout.
 func (p *Follower) watch(ctx context.Context, giveUp context.CancelCauseFunc) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	told := ""
 	started := time.Now()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-
+	for range clock.Ticks(ctx, time.Second) {
 		last, since, slow := p.slow()
 		if last.Complete && time.Since(since) >= 2*time.Second && told != staying {
 			told = staying

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"consilium/internal/base/clock"
 	"consilium/node"
 	"consilium/node/mpc"
 	"consilium/node/results"
@@ -82,15 +83,8 @@ func (s *onShares) step(change func(*Progress)) {
 
 // watch polls which hospitals the computation waits for, and reports those that take three seconds or more.
 func (s *onShares) watch(ctx context.Context) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	var told []protocol.Party
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for range clock.Ticks(ctx, time.Second) {
 		var waiting []protocol.Party
 		for _, w := range s.mesh.Waiting() {
 			if time.Since(w.Since) >= 3*time.Second {

@@ -17,15 +17,10 @@ import (
 
 // initialOf returns the file of a study's untrained model, or nil.
 func initialOf(spec *study.Study) *blob.Ref {
-	if spec.Kind() != study.Program {
-		return nil
+	if pack := packOf(spec); pack != nil {
+		return pack.Initial
 	}
-	// The file does not depend on the federation, so a plan for one party will do.
-	plan, err := spec.ExternalPlan(protocol.Thresholds{Parties: 1})
-	if err != nil {
-		return nil
-	}
-	return plan.Initial
+	return nil
 }
 
 // blobsToSend returns the binary files of a study that was read from a folder, without an untrained model that is missing there.

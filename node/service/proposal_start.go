@@ -59,6 +59,7 @@ func packOf(spec *study.Study) *trainer.Bundle {
 	if spec.Kind() != study.Program {
 		return nil
 	}
+	// The pack does not depend on the federation, so a plan for one party will do.
 	plan, err := spec.ExternalPlan(protocol.Thresholds{Parties: 1})
 	if err != nil {
 		return nil

@@ -11,22 +11,6 @@ const (
 	stoppingPresent = "present" // every evaluation counts, whoever took part
 )
 
-// checkStopping refuses an unknown value of the key stopping, and the key in a study that has no learning curve.
-func (s *Study) checkStopping() error {
-	if s.Stopping == "" {
-		return nil
-	}
-
-	line := max(1, s.lineOf("stopping"))
-	if s.Stopping != stoppingAll && s.Stopping != stoppingPresent {
-		return fmt.Errorf("line %d: stopping = %q is unknown: write %q or %q", line, s.Stopping, stoppingAll, stoppingPresent)
-	}
-	if !s.HasCurve() {
-		return fmt.Errorf("line %d: stopping needs a learning curve: a [program], or nnet without reveal", line)
-	}
-	return nil
-}
-
 func (s *Study) carries() bool { return s.Carry != nil && *s.Carry }
 
 // checkCarry refuses carry = true where it would have no effect.

@@ -186,7 +186,8 @@ func (s *Study) validate() error {
 		return fmt.Errorf("test_fraction %v: it must be at least 0 and below 1", f)
 	}
 	err := errors.Join(s.checkPrivacy(), s.checkProposal(), s.checkMetadata(), s.checkHelpers(), s.checkTraining(), s.checkQuorum(),
-		s.checkSelection(), s.checkStopping(), s.checkCarry())
+		s.checkCurveKey("selection", s.Selection, SelectionFullest, SelectionVotes),
+		s.checkCurveKey("stopping", s.Stopping, stoppingAll, stoppingPresent), s.checkCarry())
 	if err != nil {
 		return err
 	}

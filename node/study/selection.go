@@ -11,18 +11,18 @@ const (
 	SelectionVotes   = "votes"
 )
 
-// checkSelection refuses an unknown value of the key selection, and the key in a study that has no learning curve.
-func (s *Study) checkSelection() error {
-	if s.Selection == "" {
+// checkCurveKey refuses a value other than the two that the key selection or stopping has, and the key in a study without a learning curve.
+func (s *Study) checkCurveKey(key, value, one, other string) error {
+	if value == "" {
 		return nil
 	}
 
-	line := max(1, s.lineOf("selection"))
-	if s.Selection != SelectionFullest && s.Selection != SelectionVotes {
-		return fmt.Errorf("line %d: selection = %q is unknown: write %q or %q", line, s.Selection, SelectionFullest, SelectionVotes)
+	line := max(1, s.lineOf(key))
+	if value != one && value != other {
+		return fmt.Errorf("line %d: %s = %q is unknown: write %q or %q", line, key, value, one, other)
 	}
 	if !s.HasCurve() {
-		return fmt.Errorf("line %d: selection needs a learning curve: a [program], or nnet without reveal", line)
+		return fmt.Errorf("line %d: %s needs a learning curve: a [program], or nnet without reveal", line, key)
 	}
 	return nil
 }

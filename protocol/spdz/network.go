@@ -9,10 +9,8 @@ import (
 
 // Activation is the function that a unit applies to its pre-activation x. The zero value is the identity.
 type Activation struct {
-	// Polynomial approximates the function in t = x/Interval. Slope holds the coefficients of the derivative used for
-	// backpropagation; if it is nil, Polynomial is differentiated.
+	// Polynomial approximates the function in t = x/Interval.
 	Polynomial model.Polynomial
-	Slope      []float64
 
 	// Logistic takes a·(1−a) as the derivative at output a, which is exact for the logistic function. One product and one round
 	// then replace the evaluation of a second polynomial.
@@ -37,8 +35,8 @@ func (a Activation) isIdentity() bool { return !a.Rectifier && !a.Curved() }
 
 // slope returns the derivative with respect to x, as coefficients of a polynomial in t.
 func (a Activation) slope() []float64 {
-	if a.Slope != nil || len(a.Polynomial.Coefficients) == 0 {
-		return a.Slope
+	if !a.Curved() {
+		return nil
 	}
 
 	var list []float64

@@ -14,6 +14,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/marcopolo/simnet"
 
+	"consilium/internal/base/clock"
 	"consilium/node"
 	"consilium/node/simhost"
 	"consilium/protocol"
@@ -73,16 +74,9 @@ func inBubble(ctx context.Context, f func(ctx context.Context) error) (err error
 
 // watchOutside polls a context from outside, whose channel would stop the virtual clock, and cancels the inner one with it.
 func watchOutside(outside, inside context.Context, cancel context.CancelCauseFunc) {
-	tick := time.NewTicker(20 * time.Millisecond)
-	defer tick.Stop()
-	for {
-		select {
-		case <-inside.Done():
-			return
-		case <-tick.C:
-			if outside.Err() != nil {
-				cancel(outside.Err())
-			}
+	for range clock.Ticks(inside, 20*time.Millisecond) {
+		if outside.Err() != nil {
+			cancel(outside.Err())
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"strings"
 )
 
 // ReadFile reads a file. It returns nil and no error if the file does not exist.
@@ -14,6 +15,15 @@ func ReadFile(name string) ([]byte, error) {
 		return nil, nil
 	}
 	return data, err
+}
+
+// ReadLines returns the lines of a file that are not empty. The list is nil only if the file does not exist, or cannot be read.
+func ReadLines(name string) ([]string, error) {
+	text, err := ReadFile(name)
+	if text == nil || err != nil {
+		return nil, err
+	}
+	return strings.FieldsFunc(string(text), func(r rune) bool { return r == '\n' }), nil
 }
 
 // ReadJSON decodes a file into value. It leaves value as it is if the file does not exist.

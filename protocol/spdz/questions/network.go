@@ -15,7 +15,7 @@ func (r *run) train(i int, q *analysis.Question) error {
 	if err != nil {
 		return err
 	}
-	plan, err := learning.NewPlan(own.Program, r.engine.Parties(), learning.Settings{Threshold: r.Threshold})
+	plan, err := learning.NewPlan(own.Program, r.engine.Parties(), learning.Settings{})
 	if err != nil {
 		return r.abort(err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/account"
+	"consilium/internal/base/clock"
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
 	"consilium/node"
@@ -357,15 +358,8 @@ func (p *keygenProgress) printSearch() {
 
 // watch prints how far the ceremony is, and for which hospitals it waits.
 func (p *keygenProgress) watch(ctx context.Context, giveUp context.CancelCauseFunc) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	toldWaiting := ""
-	for seconds := 1; ; seconds++ {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for seconds := range clock.Ticks(ctx, time.Second) {
 		if seconds%5 == 0 {
 			p.printSearch()
 		}
