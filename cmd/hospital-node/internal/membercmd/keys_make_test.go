@@ -1,9 +1,10 @@
-package home
+package membercmd
 
 import (
 	"strings"
 	"testing"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/node/invitation"
 )
 
@@ -14,7 +15,7 @@ func TestAllWhoAskForAKeyAreNamed(t *testing.T) {
 	p := invitation.KeyProgress{Proposals: map[string]invitation.Terms{"bern": long, "aachen": long, "chur": short}}
 
 	for terms, want := range map[invitation.Terms]string{long: "aachen and bern propose ", short: "chur proposes "} {
-		if got := DescribeProposers(p, terms); !strings.HasPrefix(got, want) {
+		if got := home.DescribeProposers(p, terms); !strings.HasPrefix(got, want) {
 			t.Errorf("%q, want %q first", got, want)
 		}
 	}

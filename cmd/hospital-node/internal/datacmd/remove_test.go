@@ -1,4 +1,4 @@
-package home
+package datacmd
 
 import (
 	"errors"
@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"consilium/cmd/hospital-node/internal/home"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/identity"
@@ -41,18 +42,18 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 		{"interrupted by hand", []record.Event{yes, began}, false, true},
 		{"abandoned", []record.Event{yes, began}, true, false},
 	} {
-		home := t.TempDir()
+		dir := t.TempDir()
 		file := filepath.Join(t.TempDir(), "export.csv")
-		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"north\"\n"), 0o600))
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "config.toml"), []byte("name = \"north\"\n"), 0o600))
 		require.NoError(t, os.WriteFile(file, []byte("age,sex\n50,f\n"), 0o600))
-		added, err := tables.Add(t.Context(), home, file)
+		added, err := tables.Add(t.Context(), dir, file)
 		require.NoError(t, err)
 
 		hash := protocol.Hash{1}
-		shares := filepath.Join(node.StudyDir(home, hash), "shares", "last")
+		shares := filepath.Join(node.StudyDir(dir, hash), "shares", "last")
 		require.NoError(t, errors.Join(os.MkdirAll(filepath.Dir(shares), 0o700), os.WriteFile(shares, nil, 0o600)))
 
-		r, err := record.Open(home)
+		r, err := record.Open(dir)
 		require.NoError(t, err)
 		for _, e := range c.events {
 			e.Study = "stroke"
@@ -62,11 +63,11 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 		}
 		require.NoError(t, r.Close())
 
-		removal := Removal{Names: []string{added.Table.Hash[:ShortHash]}}
+		removal := home.Removal{Names: []string{added.Table.Hash[:home.ShortHash]}}
 		if c.abandon {
 			removal.Abandon = []string{"stroke"}
 		}
-		_, err = RemoveData(t.Context(), home, removal)
+		_, err = home.RemoveData(t.Context(), dir, removal)
 		_, gone := os.Stat(added.Table.Folder)
 		if (gone == nil) != c.needed || (err != nil) != c.needed || c.needed && !strings.Contains(err.Error(), "needed by stroke") {
 			t.Errorf("%s: %v, %v", c.name, err, gone)
@@ -78,13 +79,13 @@ func TestSnapshotStaysWhileAStudyNeedsIt(t *testing.T) {
 }
 
 func TestRemovingAllDataErasesTheWorkingFoldersOfPastStudies(t *testing.T) {
-	home := t.TempDir()
-	require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"north\"\n"), 0o600))
-	r, err := record.Open(home)
+	dir := t.TempDir()
+	require.NoError(t, os.WriteFile(filepath.Join(dir, "config.toml"), []byte("name = \"north\"\n"), 0o600))
+	r, err := record.Open(dir)
 	require.NoError(t, err)
 
 	past, open := protocol.Hash{1}, protocol.Hash{2}
-	cache := func(study protocol.Hash) string { return filepath.Join(node.StudyDir(home, study), "program", "cache") }
+	cache := func(study protocol.Hash) string { return filepath.Join(node.StudyDir(dir, study), "program", "cache") }
 	for _, study := range []protocol.Hash{past, open} {
 		require.NoError(t, os.MkdirAll(cache(study), 0o700))
 		require.NoError(t, r.Append(record.Event{Kind: record.Began, Study: "scans", Hash: study.String()}))
@@ -94,7 +95,7 @@ func TestRemovingAllDataErasesTheWorkingFoldersOfPastStudies(t *testing.T) {
 	for _, all := range []bool{false, true} {
 		var out strings.Builder
 		printf := func(format string, args ...any) { fmt.Fprintf(&out, format, args...) }
-		_, err = RemoveData(t.Context(), home, Removal{All: all, Printf: printf})
+		_, err = home.RemoveData(t.Context(), dir, home.Removal{All: all, Printf: printf})
 		require.NoError(t, err)
 		if exists(cache(past)) == all || !exists(cache(open)) || strings.Contains(out.String(), "Erasing the working folder") != all {
 			t.Errorf("--all=%v: the caches exist: %v and %v. It says: %s", all, exists(cache(past)), exists(cache(open)), &out)
@@ -104,7 +105,7 @@ func TestRemovingAllDataErasesTheWorkingFoldersOfPastStudies(t *testing.T) {
 	scratch := t.TempDir()
 	require.NoError(t, os.Symlink(scratch, filepath.Dir(cache(past))))
 	var out strings.Builder
-	done, err := RemoveData(t.Context(), home, Removal{All: true, Printf: func(format string, args ...any) { fmt.Fprintf(&out, format, args...) }})
+	done, err := home.RemoveData(t.Context(), dir, home.Removal{All: true, Printf: func(format string, args ...any) { fmt.Fprintf(&out, format, args...) }})
 	if err != nil || len(done.Erased) > 0 || len(done.Spared) != 1 || !strings.Contains(out.String(), scratch+" are not erased") {
 		t.Errorf("a linked folder: got %+v, %v, want its target to be named. It says: %s", done, err, &out)
 	}
@@ -120,14 +121,14 @@ func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
 		"shares/last":      {asked, began, no}, // the snapshot was removed earlier
 	} {
 		f := nodetest.Honest(t, 3)
-		home := f.Homes[0]
-		require.NoError(t, os.WriteFile(filepath.Join(home, "config.toml"), []byte("name = \"h1\"\n"), 0o600))
+		dir := f.Homes[0]
+		require.NoError(t, os.WriteFile(filepath.Join(dir, "config.toml"), []byte("name = \"h1\"\n"), 0o600))
 		members, err := f.Roster.Encode()
-		require.NoError(t, errors.Join(err, os.WriteFile(filepath.Join(home, node.RosterFile), members, 0o600)))
+		require.NoError(t, errors.Join(err, os.WriteFile(filepath.Join(dir, node.RosterFile), members, 0o600)))
 
 		id, err := identity.Load(f.Homes[1])
 		require.NoError(t, err)
-		book, err := noticelog.Read(home, f.Roster)
+		book, err := noticelog.Read(dir, f.Roster)
 		require.NoError(t, err)
 
 		files := map[string][]byte{proposal.StudyFile: []byte("name = 'stroke'\ntask = 'synthetic'\n")}
@@ -136,23 +137,23 @@ func TestRemovingAllDataErasesCopiesThatNoSnapshotLeadsTo(t *testing.T) {
 		require.NoError(t, errors.Join(errs...))
 		study := book.Proposed(notice)
 		left := book.Sign(proposal.Notice{By: 1, Statement: &proposal.Statement{Study: study.ID, Stage: proposal.No}}, f.Identities[0].Sign)
-		require.NoError(t, os.WriteFile(noticelog.File(home, f.Roster), fmt.Appendf(nil, "%s\n%s\n", notice.Encode(), left.Encode()), 0o600))
+		require.NoError(t, os.WriteFile(noticelog.File(dir, f.Roster), fmt.Appendf(nil, "%s\n%s\n", notice.Encode(), left.Encode()), 0o600))
 
-		r, err := record.Open(home)
+		r, err := record.Open(dir)
 		require.NoError(t, err)
 		for _, e := range events {
 			e.Study = study.Name
 			e.Hash = study.ID.String()
 			require.NoError(t, r.Append(e))
 		}
-		path := filepath.Join(node.StudyDir(home, study.Hash), file)
+		path := filepath.Join(node.StudyDir(dir, study.Hash), file)
 		require.NoError(t, errors.Join(r.Close(), os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)))
 
-		_, err = RemoveData(t.Context(), home, Removal{All: true, Printf: t.Logf})
+		_, err = home.RemoveData(t.Context(), dir, home.Removal{All: true, Printf: t.Logf})
 		if err != nil || exists(path) {
 			t.Errorf("%s has not been erased: %v", file, err)
 		}
 	}
 }
 
-func exists(path string) bool { return Has(filepath.Split(path)) }
+func exists(path string) bool { return home.Has(filepath.Split(path)) }
