@@ -11,6 +11,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/study"
 	"consilium/testnet/rehearsal"
@@ -18,6 +19,8 @@ import (
 
 // Each key of a study's file reaches the nodes of its rehearsal, or is refused.
 func TestARehearsalHonoursEveryKey(t *testing.T) {
+	long.SkipIfShort(t)
+
 	dictionary, err := os.ReadFile(filepath.Join(filepath.Dir(guideTable(t)), "dictionary.toml"))
 	require.NoError(t, err)
 	files := map[string]string{"dictionary.toml": string(dictionary) + "[population]\nold = 'age > 50'\n"}

@@ -3,10 +3,14 @@ package testnet
 import (
 	"slices"
 	"testing"
+
+	"consilium/internal/test/long"
 )
 
 // This test stays in -short, so that the README's test command covers the whole path from a table to a model.
 func TestEachSchemeTrainsThroughADropout(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for scheme, bits := range map[string]int{"shamir": 0, "masked": 0, "paillier": 512} {
 		t.Run(scheme, func(t *testing.T) {
 			r, err := run(t, DemoOptions{

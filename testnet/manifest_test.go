@@ -40,6 +40,8 @@ const untested = "test_fraction = 0\n"
 
 // Every mistake leads to an error that names the file and the line, and says what to write.
 func TestManifestMistakes(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct {
 		name     string
 		manifest string

@@ -97,6 +97,8 @@ func TestALieCountsTrainingRounds(t *testing.T) {
 }
 
 func TestAFaultThatMissesTheTrainingIsPointedOut(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for fault, want := range map[string][]string{
 		"kill:2@1+2":      {"begins before the training", "write 2@train2+2"},
 		"kill:2@3+2":      {"begins in training round 1", "before the training", "write 2@train3+2"},
@@ -119,6 +121,8 @@ func TestAFaultThatMissesTheTrainingIsPointedOut(t *testing.T) {
 }
 
 func TestImpossibleFaultsInATrainingAreRefused(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct{ kind, fault, want string }{
 		{"task", "kill:2@train0+1", "the first round of training is train1"},
 		{"task", "kill:2@train6+1", "the training has rounds 1 to 5"},
@@ -169,6 +173,8 @@ func TestCarriedLBFGSGoesOnWithoutAHospitalFromTheFirstGradient(t *testing.T) {
 }
 
 func TestAFaultAfterAnEarlyEndIsAcceptedAndPointedOut(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for i, fault := range []string{"kill:2@train100", "kill:2@train300+2", "kill:2@302", "slow:2@306+1"} {
 		texts := []string{sweepInto(t, "", write(t, "away = 0\nruns = 1\n"+settling(t, fault), nil)).Text()}
 		if i == 0 && !long.Short(t) {

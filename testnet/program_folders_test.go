@@ -102,6 +102,8 @@ func TestASweepKeepsScratchFilesApartAndPoolsMetricsAsNodesDo(t *testing.T) {
 }
 
 func TestASweepWarnsOfAProgramThatIsEditedMeanwhile(t *testing.T) {
+	long.SkipIfShort(t)
+
 	script := "exec " + strings.Join(convert(trainertest.Command(), words.Shell), " ")
 	manifest := write(t, "runs = 1\nprogram = \"sh train.sh\"\n[study]\nrounds = 1\n", map[string]string{"train.sh": script})
 	edit := func(done, _ int) {

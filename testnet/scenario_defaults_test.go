@@ -72,6 +72,8 @@ func stateLayout(t *testing.T, ask analysis.Together, tables []*table.Table) map
 }
 
 func TestQuestionsGetTheSameDefaultsEverywhere(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for call, want := range map[string]string{
 		"lm(age ~ sex)":               "",
 		"nnet(sex ~ age)":             "",

@@ -13,6 +13,8 @@ import (
 // Deadlines are in ticks. With ticks for four hospitals, a hundred on one machine miss every deadline, and work on that instead of
 // the round.
 func TestManyHospitalsHaveLongerTicks(t *testing.T) {
+	long.SkipIfShort(t)
+
 	file := filepath.Join(t.TempDir(), "many.toml")
 	if err := os.WriteFile(file, []byte("name = \"many\"\nhospitals = 60\n[study]\ntask = \"synthetic\"\n"), 0o600); err != nil {
 		t.Fatal(err)

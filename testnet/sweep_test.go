@@ -71,6 +71,8 @@ func sameFiles(t *testing.T, a, b string, names ...string) {
 const smallSweep = "hospitals = 4\naway = [0, 0.3]\nruns = 2\n[study]\ntask = \"synthetic\"\nrounds = 3\nseed = 1\n"
 
 func TestShardsGiveTheFilesOfTheWholeSweep(t *testing.T) {
+	long.SkipIfShort(t)
+
 	manifest := write(t, smallSweep, nil)
 	whole := t.TempDir()
 	sweepInto(t, whole, manifest)
@@ -306,6 +308,8 @@ func TestABadSweepNamesItsLine(t *testing.T) {
 }
 
 func TestASweepRepeatsTheWarningsOnItsProgram(t *testing.T) {
+	long.SkipIfShort(t)
+
 	command := strings.Join(convert(trainertest.Command(), words.Shell), " ")
 	manifest := fmt.Sprintf("away = 0\nruns = 1\nprogram = %q\n[study]\nrounds = 1\n[study.program]\nlocal_steps = 2\nsettings = {rows = 2}\n", command)
 	if text := sweepInto(t, "", write(t, manifest, nil)).Text(); !strings.Contains(text, "With local_steps = 2, the model can be much worse") {

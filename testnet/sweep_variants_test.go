@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/testnet/sweep"
 )
@@ -22,6 +23,8 @@ func readText(t *testing.T, path ...string) string {
 }
 
 func TestASweepComparesSchemesAndThresholds(t *testing.T) {
+	long.SkipIfShort(t)
+
 	manifest := write(t, comparedSweep, nil)
 	opt := SweepOptions{Dir: t.TempDir(), Schemes: []string{"shamir", "paillier"}, Dropouts: []int{0, 1}}
 	report, err := SweepFile(t.Context(), manifest, opt)

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
 
@@ -127,6 +128,8 @@ func TestChownIsAdvisedOnlyForTheHome(t *testing.T) {
 
 // The account can put anything into its folder, and links into others. None of that may keep root's command running as root.
 func TestNoFileOfTheAccountDecidesRights(t *testing.T) {
+	long.SkipIfShort(t)
+
 	link := func(m *machine, target, name string, uid int) {
 		_ = os.Remove(name) // if it exists
 		require.NoError(m, os.Symlink(target, name))

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
 
@@ -24,6 +25,8 @@ func westernTable(t *testing.T, patients int) string {
 }
 
 func TestATableThatIsNotUTF8NeedsItsEncoding(t *testing.T) {
+	long.SkipIfShort(t)
+
 	file, model := westernTable(t, 240), t.TempDir()
 	for _, line := range [][]string{
 		{"data", "describe", file, "--out", t.TempDir()},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/service"
 	"consilium/node/study"
@@ -13,6 +14,8 @@ import (
 
 // The file is sparse, and takes no room on the disk.
 func TestAnOversizedFileIsRefusedUnread(t *testing.T) {
+	long.SkipIfShort(t)
+
 	dir := t.TempDir()
 	huge, rows := filepath.Join(dir, "huge.toml"), filepath.Join(dir, "rows.csv")
 	require.NoError(t, os.WriteFile(rows, []byte("age\n50\n"), 0o600))

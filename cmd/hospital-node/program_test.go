@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/results"
 	"consilium/node/trainer/trainertest"
@@ -14,6 +15,8 @@ import (
 func init() { trainertest.Serve() }
 
 func TestPredictFindsWhatTheProgramWroteInADemo(t *testing.T) {
+	long.SkipIfShort(t)
+
 	start := "exec " + strings.Join(trainertest.Command(), " ")
 	t.Chdir(t.TempDir())
 	for name, text := range map[string]string{
@@ -33,6 +36,7 @@ func TestPredictFindsWhatTheProgramWroteInADemo(t *testing.T) {
 
 // The folder of a demo predicts by the command that the user names, and by no code that the folder brings.
 func TestPredictAfterDemo(t *testing.T) {
+	long.SkipIfShort(t)
 	t.Parallel()
 
 	dir := t.TempDir()

@@ -34,6 +34,7 @@ func TestEveryTraitOfATableIsRead(t *testing.T) {
 
 // These episodes have found faults that need a rare draw, or several traits.
 func TestEarlierFindingsInTablesStayMended(t *testing.T) {
+	long.SkipIfShort(t)
 	t.Parallel()
 
 	s := newTableSearch(t, (*episode).checkReading)

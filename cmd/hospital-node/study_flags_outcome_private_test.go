@@ -17,6 +17,8 @@ import (
 const privateSweepLine = "../../examples/dropouts/patients.csv --outcome readmitted --scheme shamir --away 0 --runs 1 "
 
 func TestAPrivateSweepIsRefusedOnlyWhereItMust(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for flags, want := range map[string]string{
 		"--privacy 3 --drop 2@train23": "the training has rounds 1 to 22",
 		"--privacy 3 --drop 2@33+1":    "the questions have rounds 0 to",

@@ -98,6 +98,8 @@ func proposalAt(t *testing.T, d *design, file string) (*draft.Folder, *study.Stu
 }
 
 func TestOutcomeAccountsForEveryColumn(t *testing.T) {
+	long.SkipIfShort(t)
+
 	demo := writeTables(t, registry(1, 160, 2020), registry(2, 160, 2022), registry(3, 160, 2024)) + "--outcome course "
 	const sound = "--without 'futime,site of relapse' "
 	for flags, wanted := range map[string][]string{
@@ -142,6 +144,8 @@ func bySite(column string, cell func(site, row int) any) string {
 }
 
 func TestARehearsalSaysWhatItsDraftDoes(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const outcome = "--split site --outcome died"
 	for _, c := range []struct{ table, flags, want string }{
 		{bySite("dose", func(site, row int) any { return 10*site + row%7 }), outcome, `leaves out "site": it names the hospitals`},

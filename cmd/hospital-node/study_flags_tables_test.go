@@ -13,6 +13,8 @@ import (
 )
 
 func TestTooManyInputsGetTheAdviceWithout(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const maxModelColumns = 200
 
 	random := rand.New(rand.NewPCG(1, 1))

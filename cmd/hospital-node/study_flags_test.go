@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"consilium/cmd/hospital-node/internal/draft"
+	"consilium/internal/test/long"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -100,6 +101,8 @@ func sampleFlag(row flagRow) string {
 
 // In each command and kind of study, each flag changes what is run, or a warning or an error names it.
 func TestNoFlagIsIgnored(t *testing.T) {
+	long.SkipIfShort(t)
+
 	lines := map[*traits][]string{demoCommand: {""}, sweepCommand: {"--away 0"}}
 	for _, kind := range []string{"--outcome y", "--outcome y --exact", "--ask 'nnet(y ~ x)'", "--ask 'table(y)'", "--program train"} {
 		lines[demoCommand] = append(lines[demoCommand], "a.csv "+kind)

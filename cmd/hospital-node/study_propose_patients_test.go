@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"consilium/internal/base/words"
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 )
 
@@ -49,6 +50,8 @@ func TestAProposerReadsWhatPatientsAStudyTakes(t *testing.T) {
 }
 
 func TestTheCallThatARehearsalAdvisesWorks(t *testing.T) {
+	long.SkipIfShort(t)
+
 	demo := words.SplitCommand("demo " + writeTables(t, proteins(180, 50, "stable", "stable", "relapse", "relapse", "stable")) + "--hospitals 3")
 	printed := typeCommand(t, exitFailed, append(demo, "--outcome", `course == "relapse"`, "--exact", "--rounds", "2")...)
 	advice := regexp.MustCompile(`(--ask '[^']*') passes`).FindStringSubmatch(printed)

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/model/table"
@@ -45,6 +46,8 @@ func wholeBetween(low, high int) func(*rand.Rand) float64 {
 }
 
 func TestAdaptiveModelKeepsTheSlopeBesideAHeap(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for name, c := range map[string]struct {
 		percent, heap, near, far int
 	}{
@@ -69,6 +72,8 @@ func TestAdaptiveModelKeepsTheSlopeBesideAHeap(t *testing.T) {
 }
 
 func TestTheBoundForHeapsSparesOtherNumbers(t *testing.T) {
+	long.SkipIfShort(t)
+
 	normal := func(mean, sd float64) func(*rand.Rand) float64 {
 		return func(random *rand.Rand) float64 { return mean + sd*random.NormFloat64() }
 	}

@@ -12,6 +12,7 @@ import (
 
 	"gonum.org/v1/gonum/stat/distuv"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/model/analysis/internal/adaptive"
@@ -191,6 +192,8 @@ func surveyedColumns(t *testing.T, n *PrivateNetwork, tables []*table.Table, see
 
 // The reader of a table has its own figure for the survey's noise, which has to agree with the method's.
 func TestTheSurveyFindsTheSmallestHeapThatNeedsNoQuestionAndNoOther(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const surveys = 400
 	read := func(zeros int) (*table.Table, error) {
 		text := "stage,smoker,pressure,died\n"

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model"
 	"consilium/model/curve"
@@ -113,6 +114,8 @@ func calibrationSlope(risks, events []float64) (slope float64) {
 }
 
 func TestAdaptiveModelKeepsTheSignalOfRareEvents(t *testing.T) {
+	long.SkipIfShort(t)
+
 	isGood := func(f labFigures) bool { return f.score >= 12 && math.Abs(f.stated-f.auc) <= 0.04 && f.warned == 0 }
 	if got := measureLabModels(t, labCall, rareEvents); !isGood(got) {
 		t.Errorf("got %+v, want a score of at least 12, about the true AUC, and no warning", got)

@@ -227,6 +227,8 @@ func TestAPrivateSurvivalModelToleratesAbsences(t *testing.T) {
 
 // Frail patients are admitted more often, and no input shows who is frail. A row's risk is then higher than the average patient's.
 func TestAPrivateSurvivalModelPredictsTheRiskOfRows(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const admissions = 4
 	tables := followedTables(1, 4000, 0.3)
 	all := &table.Table{Dictionary: followUp, Columns: map[string][]float64{}}

@@ -171,6 +171,8 @@ func hostileState(random *rand.Rand, known Known) Known {
 // TestAdaptiveSumsStayWithinTheirShares compares a hospital's words with and without an absurd patient, before their noise. It does so at
 // the states of a training, and at states that a peer has edited, which must either be refused or cost no more.
 func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
+	long.SkipIfShort(t)
+
 	const hospitals, epsilon = 4, 8.0
 	seed := long.Seed(t)
 	tables := bentTables(1, 800)
@@ -366,6 +368,8 @@ func squaredError(m *fitted.Model, rows *table.Table) (ofModel, ofMean float64) 
 }
 
 func TestAdaptiveModelsPredictWithoutRanges(t *testing.T) {
+	long.SkipIfShort(t)
+
 	tables := rangelessTables(1, 2000, 1)
 	outside := rangelessTables(2, 16000, 1)[0]
 
@@ -390,6 +394,8 @@ func TestAdaptiveModelsPredictWithoutRanges(t *testing.T) {
 }
 
 func TestAdaptiveRisksAreCalibrated(t *testing.T) {
+	long.SkipIfShort(t)
+
 	a := adaptiveAnswer(t, adaptiveCalls[0], 3, rangelessTables(1, 4000, 1))
 	expected, observed, loss := judge(a.Model, rangelessTables(2, 16000, 1))
 	if !(math.Abs(expected/observed-1) <= 0.08) {
@@ -414,6 +420,8 @@ func TestAdaptiveRisksAreCalibrated(t *testing.T) {
 }
 
 func TestAdaptiveModelWithoutSignalIsAConstant(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, call := range adaptiveCalls[:3] {
 		a := adaptiveAnswer(t, call, 3, rangelessTables(3, 800, 0))
 		ofModel, ofMean := squaredError(a.Model, rangelessTables(2, 16000, 0)[0])
@@ -464,6 +472,8 @@ func TestAdaptiveTrainingEndsAfterTheCountOfTooFewEvents(t *testing.T) {
 
 // TestTheChosenUnitsSurviveTheModelFile compares what the last sums have measured on the fit with the predictions of its file.
 func TestTheChosenUnitsSurviveTheModelFile(t *testing.T) {
+	long.SkipIfShort(t)
+
 	tables, outside := bentTables(1, 3000), bentTables(2, 16000)[0]
 	for _, outcome := range []string{"died", "stage", "cost"} {
 		a := adaptiveAnswer(t, "nnet("+outcome+adaptiveInputs+", hidden = 8)", 3, tables)

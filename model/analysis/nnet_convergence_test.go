@@ -95,6 +95,8 @@ func judge(m *fitted.Model, tables []*table.Table) (expected, observed, loss flo
 }
 
 func TestADefaultNetworkWithoutHiddenLayersIsTheLogisticRegression(t *testing.T) {
+	long.SkipIfShort(t)
+
 	takes := long.Some(t, 23)
 	for _, prevalence := range []float64{0.01, 0.02, 0.05, 0.1, 0.25, 0.5} {
 		for _, effect := range []float64{0, 1, 3} {

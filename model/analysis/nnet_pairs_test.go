@@ -9,6 +9,7 @@ import (
 	"gonum.org/v1/gonum/floats"
 	"gonum.org/v1/gonum/mat"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/optimiser"
@@ -117,6 +118,8 @@ func TestTheGuardRecognisesOtherCallsForTheSameTraining(t *testing.T) {
 }
 
 func TestEquivalentRegressionsRevealAnAbsenteesGradientExactly(t *testing.T) {
+	long.SkipIfShort(t)
+
 	tables := smokers(func(_, _ int, p patient) { p["dialysis"] = 0 })
 	run, secret := trainWithout(t, fromZero("died ~ age + pressure"), tables, 3)
 

@@ -13,6 +13,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/analysis/internal/num"
 	"consilium/model/formula"
@@ -207,6 +208,8 @@ func TestTheAdviceOnTooManyInputsPasses(t *testing.T) {
 
 // Models that differed in their last bits would escape the guard against differencing, and reveal the gradient of an absent hospital.
 func TestASimplifiedNetworkRetracesTheCallThatItBecomes(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for _, c := range []struct {
 		tables         []*table.Table
 		asked, becomes string

@@ -102,6 +102,8 @@ func TestStandardErrorAllowsForTheOrderOfExits(t *testing.T) {
 }
 
 func TestIncidenceInAStudy(t *testing.T) {
+	long.SkipIfShort(t)
+
 	for seed := range long.Seeds(t, 1, 20) {
 		for _, c := range []trial{{90, false, inDays, 600, 0.3, 0.5}, {1826, true, inDays, 1500, 0.4, 1}} {
 			all := withTwoCauses(c, seed)

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/policy"
 	"consilium/node/record"
@@ -80,6 +81,8 @@ func expectFlag(t *testing.T, err error, flag string) {
 }
 
 func TestAStudyThatDiffersByOnePatientNeedsAConsentThatNamesTheEarlierOne(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		f := withOneGap(t)
 		require.NoError(t, f.askOfStays(0, "crude", crude))

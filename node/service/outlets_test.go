@@ -363,6 +363,8 @@ func TestRejecterGetsNoResult(t *testing.T) {
 
 // With f = 1 a fetched result needs two signers. Two salts of one result will do, and two results will not.
 func TestFetchedResultNeedsEnoughSigners(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 4)
 		name := f.propose(0, "name = \"pilot\"\n"+small)

@@ -10,6 +10,7 @@ import (
 
 	"filippo.io/age"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/backup"
 	"consilium/node/study/proposal"
@@ -45,6 +46,8 @@ func (f *federation) backUp(i int) (restore func()) {
 }
 
 func TestRestoredHospitalGoesOnOnlyWithTheSameTable(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	const question = "[analysis]\nAge = \"glm(sex ~ age, binomial)\"\n"
 	const network = "[analysis]\nAge = \"nnet(sex ~ age, hidden = 1, rounds = 3)\"\n"
 

@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node"
 	"consilium/node/record"
@@ -25,6 +26,8 @@ func (f *federation) delete(i int, name string, confirmed bool) (d studyfiles.De
 }
 
 func TestDeletedResultsStayDeleted(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		e := newEnding(t, newFederation(t, 4), small)
 		release := e.interrupt()
@@ -83,6 +86,8 @@ func TestDeletedResultsStayDeleted(t *testing.T) {
 }
 
 func TestDeletingSparesANamesakeAndItsDocument(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		f := newFederation(t, 3).furnished(t)
 		store := documents.Open(f.Homes[0])

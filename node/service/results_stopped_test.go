@@ -113,6 +113,8 @@ func (e *ending) request(id libp2p.ID, body string) (response []byte) {
 const knownLater = "reports a later model"
 
 func TestAStoppedTrainingLeavesOneModel(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		e := missedStop(t, newFederation(t, 4))
 		for i := range 3 {
@@ -148,6 +150,8 @@ func TestAStoppedTrainingLeavesOneModel(t *testing.T) {
 }
 
 func TestAWithdrawnHospitalGetsNoLaterModel(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		e := missedStop(t, newFederation(t, 4))
 		e.start(3)

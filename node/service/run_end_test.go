@@ -337,6 +337,8 @@ func TestAStudyInNoBookKeepsItsSecrets(t *testing.T) {
 }
 
 func TestAServiceSitsOutARoundWithADamagedLog(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	synctest.Test(t, func(t *testing.T) {
 		e := newEnding(t, newFederation(t, 4), strings.Replace(small, "3", "10000", 1))
 		release := e.interrupt()

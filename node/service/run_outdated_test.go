@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/privacy"
 	"consilium/node/budget"
@@ -22,6 +23,7 @@ import (
 var firstLine = fmt.Sprintf("computation = %d\n", study.Program.Computation())
 
 func TestAnEarlierReleaseCannotProposeAWeakerStudy(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
 	t.Parallel()
 
 	synctest.Test(t, func(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"consilium/internal/test/await"
+	"consilium/internal/test/long"
 	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
@@ -31,6 +32,7 @@ func TestArriving(t *testing.T) {
 }
 
 func TestAListingSaysThatResultsAreBeingWritten(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
 	t.Parallel()
 
 	synctest.Test(t, func(t *testing.T) {

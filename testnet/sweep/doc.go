@@ -16,7 +16,7 @@
 // The text report gives the value of a 95th percentile only for a single rate with at least 59 runs, all of them finished: 59 is the
 // smallest sample whose maximum exceeds that percentile with 95 % confidence.
 //
-// A saved run is simulated again with the defaults of its release. Releases differ in how long their rounds wait, so the sums may then
+// A saved run is simulated again with today's defaults. Releases differ in those, and in how long rounds wait, so the sums may then
 // meet other absences, and sim warns if their sets differ from the recorded ones. With --mode virtual, real nodes sum that run's sets
 // and must end with the same weights, bit for bit. That check fails for fit if a hospital was away both when the pooled statistics and
 // when the examples were summed, because its first batch then has another size. With differential privacy or low-rank gradients, the

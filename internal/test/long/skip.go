@@ -29,6 +29,15 @@ func SkipIfShort(t testing.TB) {
 	}
 }
 
+// SkipIfShortUnlessRacing is [SkipIfShort] for a test whose goroutines share state. The gate's step concurrent, which sets CONSILIUM_RACE
+// to 1, still runs its short form under the race detector.
+func SkipIfShortUnlessRacing(t testing.TB) {
+	t.Helper()
+	if os.Getenv("CONSILIUM_RACE") != "1" {
+		SkipIfShort(t)
+	}
+}
+
 // SkipUnlessSlow skips a test that takes several seconds of processor time and has no useful sample, unless CONSILIUM_SLOW is 1.
 func SkipUnlessSlow(t testing.TB) {
 	t.Helper()

@@ -59,6 +59,8 @@ func TestARejectionOutlivesItsTornProposal(t *testing.T) {
 }
 
 func TestAHospitalThatMayHaveLostADecisionAsksAllPeers(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	for name, damage := range map[string]func(*member){
 		"torn":               func(m *member) { m.tear(`{"by":1,`, 50) },
 		"only in the record": func(m *member) { m.tear(`{"by":1,`, 0); m.tear(`"stage":"yes"`, 50) },

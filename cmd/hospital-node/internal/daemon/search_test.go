@@ -56,6 +56,8 @@ var (
 )
 
 func TestSchedulesOfWholeNodes(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	given, err := parsePlan(*planFlag)
 	require.NoError(t, err)
 	count := *schedulesFlag

@@ -25,6 +25,8 @@ func (f *federation) enlargeTables() {
 }
 
 func TestAPrivateTrainingWaitsForAllAndThenStartsWithAQuorum(t *testing.T) {
+	long.SkipIfShortUnlessRacing(t)
+
 	simulate(t, 4, func(t *testing.T, f *federation) {
 		f.enlargeTables()
 		f.agreeWithoutLast("late", "wait = '10m'\n"+privateTraining)
