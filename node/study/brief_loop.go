@@ -1,8 +1,6 @@
 package study
 
 import (
-	"fmt"
-
 	"consilium/internal/base/words"
 	"consilium/model/loop"
 	"consilium/node/trainer"
@@ -16,7 +14,10 @@ func (s *Study) briefLoop(plan *trainer.Plan, b *Brief) {
 
 	var lines []string
 	if epochs := plan.Loop.Epochs; epochs > 0 && s.Rounds == 0 {
-		lines = append(lines, fmt.Sprintf("%s, each a pass over the examples of all hospitals.", words.Count(epochs, "epoch")))
+		lines = append(lines, words.Count(epochs, "epoch")+" over the examples of all hospitals.")
+	}
+	if plan.Loop.Sampler != nil {
+		lines = append(lines, "A weighted sampler draws some examples more often than others.")
 	}
 	if s.Privacy == nil {
 		lines = append(lines, "Each round learns from "+describeBatch(plan)+".")

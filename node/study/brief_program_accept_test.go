@@ -41,6 +41,21 @@ func TestApproversReadThatABatchNormOfTheInputsIsJoint(t *testing.T) {
 	}
 }
 
+func TestApproversReadOfASampler(t *testing.T) {
+	for _, table := range []string{"", "[loop.sampler]\npasses = 1.0\n"} {
+		s, err := parsePrivateProgram("", "", clippingProgram+"\n[loop]\nepochs = 2\nbatch = 40\n"+table)
+		require.NoError(t, err)
+		plan, err := s.ExternalPlan(protocol.Thresholds{Parties: 1})
+		require.NoError(t, err)
+
+		var b Brief
+		s.briefLoop(plan, &b)
+		if text := fmt.Sprint(b.Exact); strings.Contains(text, "draws some examples more often") != (table != "") {
+			t.Errorf("with %q, approvers read %s", table, text)
+		}
+	}
+}
+
 func TestAPrivateStudyAcceptsNothingThatMixesPatients(t *testing.T) {
 	for keys, isRefused := range map[string]bool{
 		"accept = ['rows']\n": true,

@@ -291,8 +291,13 @@ func TestAStudyThatCannotFollowAScriptIsRefused(t *testing.T) {
 	clipping.MaxGradNorm = 1
 	reducing.Plateau, reducing.Best = &loop.Plateau{Factor: 0.5, Maximises: true}, "dice"
 	private := &privacy.Settings{Epsilon: 3, Delta: 1e-5, Noises: 3}
+	byAUC := reducing
+	byAUC.Best = "auc"
+	scored := scriptBundle(t, byAUC, "loss", "auc")
+	scored.Scores = true
 
 	for want, plan := range map[string]Plan{
+		`best="accuracy"`:      {Bundle: scored, Privacy: private},
 		"local_steps cannot":   {Bundle: scriptBundle(t, plain), Settings: Settings{LocalSteps: 2}},
 		"exact joint gradient": {Bundle: scriptBundle(t, clipping), Settings: Settings{Bits: 8}},
 		"with max_grad_norm":   {Bundle: scriptBundle(t, clipping), Privacy: private},

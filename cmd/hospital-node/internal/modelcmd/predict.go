@@ -114,7 +114,7 @@ func NewPredict(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&f.mapping, "mapping", "", "the table.toml by which FILE is read, instead of the home's mapping")
 	cmd.Flags().BoolVar(&f.plain, "plain", false, "read FILE without a mapping: it has the dictionary's names, units and levels")
 	cli.EncodingFlag(cmd, &f.encoding)
-	cmd.Flags().Float64Var(&time, "time", 0, "for a Cox model without strata: predict the risk of the event up to this time")
+	cmd.Flags().Float64Var(&time, "time", 0, "for a survival model without strata: predict the risk of the event up to this time")
 	cmd.Flags().BoolVar(&f.clip, "clip", false, "score a value out of range as the nearer end of the range, and mark its row in a column clipped")
 	return cmd
 }
