@@ -4,7 +4,7 @@
 //
 // Mark a test by what it costs. Step test of the gate runs what -short has skipped or shortened, and is incomplete if it skips one too.
 //
-//   - It starts processes, or computes for more than a fraction of a second: [SkipIfShort].
+//   - It starts processes, or computes for more than a fraction of a second: [SkipIfShort], or [SkipIfShortUnlessRacing].
 //   - It does less under -short: [Short] or seeds.Check, in place of testing.Short and rapid.Check.
 //   - It takes seconds: [SkipUnlessSlow]. It starts PyTorch or R: [Torch] or [SkipUnlessInterpreters].
 //   - It draws its cases: [Seed], [Seeds], [Some] or [Search]. Step seeds repeats it, and prints each seed for CONSILIUM_SEED. To repeat
