@@ -93,6 +93,6 @@ class MeanOutput(unittest.TestCase):
             for measure in None, lambda model, batch: {"loss": (loss(model(batch[0]), batch[1]), loss.weight[batch[1]].sum())}:
                 frames, _ = run(lambda: consilium.fit(model, data, loss, test=data, measure=measure, micro_batch=7),
                                 [{"mean_output": {"mean": None}}, {"mean_output": {"mean": mean}}])
-                np.testing.assert_allclose(frames[1]["mean_output"], model(X).detach().mean(0), atol=1e-6)
-                want = [loss(torch.tensor([mean] * 60), classes).item()] if uncommon >= 5 else []
+                np.testing.assert_allclose(frames[1]["mean_output"], model.cpu()(X).detach().mean(0), atol=1e-6)
+                want = [loss.cpu()(torch.tensor([mean] * 60), classes).item()] if uncommon >= 5 else []
                 np.testing.assert_allclose(frames[2]["mean_output"], want, rtol=1e-5)

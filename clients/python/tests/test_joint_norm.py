@@ -206,7 +206,7 @@ class Packing(unittest.TestCase):
             before = copy.deepcopy(model.state_dict())
             (packed,), _ = run(lambda: consilium.fit(model, DATA, test=DATA), [])
             self.assertEqual((not packed["needs_norm"], (packed["joint_norms"] or {}).get("of_inputs", False)), (is_unasked,) * 2, name)
-            self.assertTrue(all(torch.equal(value, before[key]) for key, value in model.state_dict().items()), name)
+            self.assertTrue(all(torch.equal(value.cpu(), before[key]) for key, value in model.state_dict().items()), name)
 
     def test_what_cannot_be_joint_keeps_its_warning(self):
         for norm, arguments in [(nn.BatchNorm1d(2), dict(norm="local")), (nn.BatchNorm1d(2), dict(step=penalised)),

@@ -83,7 +83,7 @@ class Reading(unittest.TestCase):
         (packed, update), names = script("consilium.fit(model, (X, Y), criterion, epochs=2)", [{}])
         self.assertEqual((packed["loop"]["full_batch"], update["examples"], update["tested"]), (True, 60, 0))
         self.assertTrue(packed["loop"]["no_test"])
-        np.testing.assert_allclose(update["values"], gradient(names["model"], names["criterion"](names["model"](X), Y)), atol=1e-6)
+        np.testing.assert_allclose(update["values"], gradient(names["model"], names["criterion"](names["model"].cpu()(X), Y)), atol=1e-6)
 
     def test_each_loader_keeps_its_collate_and_its_size(self):
         (_, update), _ = script("def single(items):\n    (x, y), = items\n    return x[None], 1 - y[None]\n"
