@@ -12,6 +12,7 @@ import (
 	"consilium/model/table"
 	"consilium/node/policy"
 	"consilium/node/record"
+	"consilium/node/store"
 	"consilium/node/tables"
 )
 
@@ -130,7 +131,8 @@ type census struct {
 	snapshots map[string]members // that were charged or declared
 	payers    map[string][]int   // the cohorts that pay for each recalled study whose mark has matched, by its hash
 
-	hasGaps bool // since the last declaration, a study was charged whose patients are unknown
+	hasGaps bool     // since the last declaration, a study was charged whose patients are unknown
+	unknown []string // the hashes of the recalled studies among those
 }
 
 // census replays the ledger. A recalled study takes the place that it had before the restore: after the declaration of its cohort. next
@@ -152,8 +154,7 @@ func (l *ledger) census(next members) (*census, error) {
 		switch {
 		case e.Kind == record.Cohort:
 			cohort := slices.Max(e.Cohorts)
-			c.hasGaps = false
-			err = errors.Join(c.enrol(e.Before, cohort-1), c.enrol(e.Table, cohort), c.enrolRecalled(origins, cohort))
+			err = errors.Join(c.closeGaps(e, cohort), c.enrol(e.Table, cohort), c.enrolRecalled(origins, cohort))
 		case e.Cohorts != nil:
 			err = c.enrolCharged(e.Table, slices.Max(e.Cohorts))
 		}
@@ -162,6 +163,25 @@ func (l *ledger) census(next members) (*census, error) {
 		}
 	}
 	return c, nil
+}
+
+// closeGaps enrols the table that stands for unknown patients before the declaration of a cohort. A restored home may learn of such
+// patients only later. If it then has no such table, nobody can tell who has returned, so the cohort pays for their studies too.
+func (c *census) closeGaps(declaration record.Event, cohort int) error {
+	before := declaration.Before
+	if len(c.unknown) > 0 {
+		before = cmp.Or(before, declaration.Previous)
+	}
+	err := c.enrol(before, cohort-1)
+
+	if len(c.snapshots[before].hashes) > 0 {
+		c.unknown = nil
+	}
+	for _, study := range c.unknown {
+		c.payers[study] = append(c.payers[study], cohort)
+	}
+	c.hasGaps = len(c.unknown) > 0
+	return err
 }
 
 // enrolRecalled enrols the patients of the recalled studies that began in a cohort, and finds their payers.
@@ -181,6 +201,9 @@ func (c *census) enrolRecalled(origins []origin, cohort int) error {
 			}
 		}
 		c.payers[o.hash] = payers
+		if len(c.snapshots[o.snapshot].hashes) == 0 {
+			c.unknown = append(c.unknown, o.hash)
+		}
 	}
 	return nil
 }
@@ -225,8 +248,9 @@ type Declaration struct {
 
 	Unmatched Unmatched `json:"also_pays_for,omitempty"` // set by Record
 
-	home   string
-	before string // the snapshot that stands for earlier patients who are unknown, or ""
+	home     string
+	before   string // the snapshot that stands for earlier patients who are unknown, or ""
+	previous string // in a restored home, the current one
 }
 
 const nameIdentifiers = `name their column by patient = "…" in table.toml`
@@ -248,7 +272,11 @@ func Admit(ctx context.Context, home string, export *table.Mapping) (*Declaratio
 
 	// Where the ledger does not show who the earlier patients were, the current table stands for them.
 	d := &Declaration{Cohort: l.cohorts + 1, home: home}
-	if current, found := tables.Latest(home); c.hasGaps || found && len(c.cohortOf) == 0 {
+	current, found := tables.Latest(home)
+	if l.wasRestored {
+		d.previous = current.Hash
+	}
+	if c.hasGaps || found && len(c.cohortOf) == 0 {
 		before, err := identifierList.keep(home, current.Hash)
 		if err != nil {
 			return nil, err
@@ -271,9 +299,12 @@ func Admit(ctx context.Context, home string, export *table.Mapping) (*Declaratio
 	}
 	d.Patients = len(m.hashes) + m.unnamed - d.Returning
 	if d.Returning > d.Patients {
-		return nil, fmt.Errorf("--new-patients is refused, since %s of the table's %s were in an earlier one, or have no identifier: export "+
-			"only the new patients, or import the table without that flag", words.Thousands(d.Returning),
-			words.Count(d.Returning+d.Patients, "patient"))
+		advice := "export only the new patients, or import the table without that flag"
+		if isRestored, _ := store.IsRestored(home); isRestored && d.before != "" {
+			advice += ". If it was accepted before the restore, repeat it once the node has caught up"
+		}
+		return nil, fmt.Errorf("--new-patients is refused, since %s of the table's %s were in an earlier one, or have no identifier: %s",
+			words.Thousands(d.Returning), words.Count(d.Returning+d.Patients, "patient"), advice)
 	}
 
 	rows, err := hashRows(ctx, home, export)
@@ -301,7 +332,7 @@ func (d *Declaration) Record(snapshot, person string) error {
 		return err
 	}
 
-	snapshots := []string{snapshot, d.before}
+	snapshots := []string{snapshot, d.before, d.previous}
 	for _, e := range l.lines {
 		snapshots = words.Add(snapshots, e.Table)
 	}
@@ -312,11 +343,12 @@ func (d *Declaration) Record(snapshot, person string) error {
 	}
 
 	return write(d.home, record.Event{
-		Kind:    record.Cohort,
-		Person:  person,
-		Table:   snapshot,
-		Before:  d.before,
-		Cohorts: []int{l.cohorts + 1},
-		Counts:  &record.Counts{Patients: d.Patients + d.Returning, Used: d.Patients},
+		Kind:     record.Cohort,
+		Person:   person,
+		Table:    snapshot,
+		Before:   d.before,
+		Previous: d.previous,
+		Cohorts:  []int{l.cohorts + 1},
+		Counts:   &record.Counts{Patients: d.Patients + d.Returning, Used: d.Patients},
 	})
 }

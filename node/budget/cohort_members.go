@@ -17,6 +17,7 @@ import (
 	"consilium/model/table"
 	"consilium/node/policy"
 	"consilium/node/record"
+	"consilium/node/store"
 	"consilium/node/tables"
 )
 
@@ -157,7 +158,7 @@ func keepHashes(home, snapshot string) error {
 }
 
 // RememberPatients keeps the hashes of snapshots that may be about to be removed: of those that recalled studies have matched, and of
-// the named ones that have been charged.
+// the named ones that have been charged, or that a restored home may yet learn were.
 func RememberPatients(home string, snapshots ...string) error {
 	l, err := readLedger(home)
 	if err != nil {
@@ -168,8 +169,9 @@ func RememberPatients(home string, snapshots ...string) error {
 	for _, o := range origins {
 		err = errors.Join(err, keepHashes(home, o.snapshot))
 	}
+	isRestored, _ := store.IsRestored(home)
 	for _, snapshot := range snapshots {
-		if slices.ContainsFunc(l.lines, func(e record.Event) bool { return e.Table == snapshot }) {
+		if isRestored || slices.ContainsFunc(l.lines, func(e record.Event) bool { return e.Table == snapshot }) {
 			err = errors.Join(err, keepHashes(home, snapshot))
 		}
 	}

@@ -8,10 +8,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/record"
+	"consilium/node/store"
 )
 
 func TestRecallChargesUpToTheFullCostOnce(t *testing.T) {
@@ -33,8 +35,8 @@ func TestRecallChargesUpToTheFullCostOnce(t *testing.T) {
 	}
 }
 
-// history is what an owner does: "+" declares the table with a letter, "=" imports it plainly, and "!" trains on the current one. After a
-// restore, "r" recalls that training, and "m" brings its mark back.
+// history is what an owner does: "+" declares the table with a letter, "=" imports it plainly, and "?" without identifiers. "!" trains on
+// the current one, and "-" removes it. After a restore, "r" recalls that training, and "m" brings its mark back.
 type history string
 
 // The second table has some patients of the first, and the third some of the second's extension.
@@ -58,6 +60,11 @@ func (h testHome) play(steps history, mark Mark) Mark {
 			err = h.declare(exports[step[1]])
 		case '=':
 			h.add(exports[step[1]])
+		case '?':
+			_, err = h.load("weight", exports[step[1]], false)
+		case '-':
+			t := h.current()
+			err = errors.Join(RememberPatients(h.dir, t.Hash), t.Remove(h.dir, "Ada"))
 		case '!':
 			b, _ := h.bill("lost", h.current())
 			mark, err = b.Patients.Mark(h.dir, b.Hash)
@@ -84,6 +91,7 @@ func restoredHome(t *testing.T, lost history) (testHome, Mark) {
 
 	restored := testHome{t, t.TempDir()}
 	require.NoError(t, os.CopyFS(restored.dir, os.DirFS(h.dir)))
+	require.NoError(t, store.MarkRestored(restored.dir, time.Now()))
 	return restored, h.play(lost, Mark{})
 }
 
@@ -121,6 +129,7 @@ func TestARecalledStudyIsChargedToItsPatientsInAnyOrder(t *testing.T) {
 		{"+b =B !", "+B +c", false},
 		{"+b =w !", "+b =w", true},
 		{"+b =w !", "+b =w +d", false},
+		{"=A ! - +d", "=A - +d", false},
 	} {
 		if isShort && i%5 != 1 {
 			continue
@@ -164,6 +173,22 @@ func TestThePatientsOfARecalledStudyAreNotNew(t *testing.T) {
 	h.play("r m =B =a", mark)
 	if err := h.declare(exports['B']); err == nil {
 		t.Error("they get a second budget")
+	}
+}
+
+func TestPatientsWithoutIdentifiersGetNoSecondBudget(t *testing.T) {
+	// Five patients of the lost training return in table w.
+	for _, order := range []history{"r m ?B =B +w", "?B =B +w r m"} {
+		h, mark := restoredHome(t, "?B !")
+		h.play(order, mark)
+		if _, rows := h.bill("next", h.current()); rows != 40 || h.hasPaid() {
+			t.Errorf("after %q a study uses %d patients, who have paid: %v; want the 40 new ones", order, rows, h.hasPaid())
+		}
+	}
+
+	h, mark := restoredHome(t, "?B !")
+	if h.play("?B +w r m", mark); !h.hasPaid() {
+		t.Error("nobody knows who has returned, and yet the cohort has a whole budget")
 	}
 }
 

@@ -44,7 +44,7 @@ func TestThePageHasWhatTheTerminalHas(t *testing.T) {
 	require.NoError(t, audit.Close())
 
 	for text, facts := range map[string][]string{
-		defaultTraining: {"1 earlier study used your patients", "This study uses 18 %, leaving enough for 4 more", "epsilon = 3)"},
+		defaultTraining: {"1 earlier study used your patients", "This study uses up to 18 %, leaving enough for 4 more", "epsilon = 3)"},
 		exactQuestion:   {"1 earlier study used your patients", "compares the exact results"},
 	} {
 		shown, page := h.proposeOnAges(text)

@@ -58,7 +58,7 @@ func TestTheBudgetHasTheSamePercentageBeforeAndAfter(t *testing.T) {
 	h := newHouse(t, Settings{})
 	anna := h.signIn(h.invite("Anna Weber", false))
 	id := h.proposePrivate("ages")
-	wantAll(t, h.read("/studies/"+id, anna), "This study uses 18 %")
+	wantAll(t, h.read("/studies/"+id, anna), "This study uses up to 18 %")
 
 	h.pages.service.Note(record.Event{Kind: record.Cost, Study: "ages", Hash: id, Rho: privacy.Rho(3, budget.Delta)})
 	wantAll(t, h.read("/", anna), "Studies use 18 %", "epsilon = 3.00 of 8.00")

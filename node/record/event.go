@@ -46,6 +46,7 @@ type Event struct {
 	Cohorts  []int            `json:"cohorts,omitempty"`   // of patients, whose budgets are spent; none: all so far
 	From     int              `json:"from,omitempty"`      // the earliest of Cohorts whose patients the study uses; 0: the first
 	Before   string           `json:"before,omitempty"`    // SHA-256 of a table that stands for the patients before a new cohort
+	Previous string           `json:"previous,omitempty"`  // in a restored home, one that does so if a recalled study turns out to need it
 	Round    *uint64          `json:"round,omitempty"`
 	Included []string         `json:"included,omitempty"` // hospitals in the sum; empty if no sum was revealed
 	Helpers  []string         `json:"helpers,omitempty"`  // members without patients who have helped to compute it
