@@ -49,7 +49,7 @@ func TestATestnetChargesWhatItsApprovalHasAnnounced(t *testing.T) {
 	w.write("study.toml", "name = 'noisy'\ndictionary = 'dictionary.toml'\ntick = '20ms'\nprivacy.epsilon = 1\nanalysis.Q = 'table1(age + sex)'\n")
 	w.startTestnet("aachen.csv bern.csv chur.csv --study study.toml")
 	w.latestStudy("testnet/bern", 1)
-	announced := w.number(`This study uses (\d+) %`, w.run(exitOK, "study show noisy --home testnet/bern"))
+	announced := w.number(`This study uses up to (\d+) %`, w.run(exitOK, "study show noisy --home testnet/bern"))
 	for _, home := range []string{"testnet/bern", "testnet/chur"} {
 		w.run(exitOK, "study approve "+w.latestStudy(home, 1)+" --home "+home)
 	}
