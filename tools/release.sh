@@ -21,7 +21,8 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 umask 022
 export SOURCE_DATE_EPOCH=${SOURCE_DATE_EPOCH:-$(git log -1 --format=%ct)} # of all files
-export LC_ALL=C TZ=UTC CGO_ENABLED=0 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT= GOFLAGS="-trimpath -buildvcs=false"
+export LC_ALL=C TZ=UTC CGO_ENABLED=0 GOAMD64=v1 GOARM64=v8.0 GOEXPERIMENT=
+export GOFLAGS="-trimpath -gcflags=all=-dwarf=false -buildvcs=false"
 version=$(sed -n 's/^const Version = "\(.*\)"$/\1/p' node/version.go)
 package=tools/package
 
