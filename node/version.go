@@ -14,7 +14,7 @@ import (
 )
 
 // Version is the version of the program. CHANGELOG.md says what is in it.
-const Version = "0.19.0"
+const Version = "0.20.0"
 
 const agentPrefix = "hospital-node/" // followed by the version
 

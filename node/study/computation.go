@@ -17,16 +17,16 @@ const (
 // Computations numbers what hospitals exchange in each kind of study. Hospitals with different numbers do not compute a study of that kind
 // together. Raise the number whenever a study, a pack or a message gains something that the last release cannot read.
 var Computations = map[Kind]int{
-	Task:              7,
-	Questions:         7,
-	Program:           7,
-	TaskOnShares:      7,
-	QuestionsOnShares: 7,
+	Task:              8,
+	Questions:         8,
+	Program:           8,
+	TaskOnShares:      8,
+	QuestionsOnShares: 8,
 }
 
 // ComputedSince is the first release with all these numbers. Members announce their numbers when they connect, so it serves only to name
 // an older one that may be offline.
-const ComputedSince = "0.19.0"
+const ComputedSince = "0.20.0"
 
 // Kind returns the kind of study, which follows from the keys that it sets. What differs between the kinds is in kind.go and in
 // node/job.

@@ -45,7 +45,7 @@ for study in STUDIES:
         expect(f"{study}: {name} has sent nothing", not sent(name, study), sent(name, study))
 expect("status names them", names_older(run("chur", "status").replace("Install", "install")), run("chur", "status"))
 for name in OLDER:
-    expect(f"{name} is told", "0.19.0" in run(name, "status"), run(name, "status"))
+    expect(f"{name} is told", "0.20.0" in run(name, "status"), run(name, "status"))
     refused = [e for e in document(name, "record", "show")["events"] if "refus" in e["event"]]
     expect(f"{name} has refused nothing", not refused and "unknown key" not in open(f"{name}.log").read(), refused)
 
