@@ -14,6 +14,7 @@ import re
 import shutil
 import sys
 import tempfile
+import tomllib
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.dirname(HERE))
@@ -35,6 +36,7 @@ FEDERATIONS = {
     "0.12.0": {"aachen bern chur": "died"},  # format 4, with an open private study of a method that was replaced
     "0.17.0": {"aachen bern chur": "died", "dresden essen fulda": "died"},  # format 4, with private studies that were paid in full
     "0.18.0": {"aachen bern chur": "died"},  # format 5: stored answers, reservations, charges for steps, and cohorts
+    "0.19.0": {"aachen bern chur helper": "died"},  # format 6, 3d723c20: charges and a pack's findings have kinds; nominated levels
 }
 LEVELS = {"sex": '["female", "male"]', "died": '["no", "yes"]'}
 
@@ -324,6 +326,24 @@ def scored(name: str, was: dict | None) -> dict | None:
     return same(was, figures(errors | {key: said.get(key) for key in ("levels", "probabilities")}))
 
 
+def forecast(name: str, was: dict | None) -> dict | None:
+    """The risks of a survival model up to a time, and its concordance."""
+    home, study, title = name.split(maxsplit=2)
+    said = document("predict", "aachen.csv", "--plain", "--home", home, "--study", study, "--title", title, "--time", 365)
+    return same(was, figures({key: said[key] for key in ("predictions", "score")}))
+
+
+def quoted(name: str, was: list[str] | None) -> list[str] | None:
+    """A study shows the findings of its pack, and a helper's scores, in the words that were stored."""
+    home, study, title = name.split()
+    stored = {os.path.basename(f): read(f) for f in glob.glob(f"{home}/results/{title}/*.t[ox]*")}
+    findings = tomllib.loads(stored.get("program.toml", "")).get("finding", [])
+    texts = was or [f["text"] for f in findings] + stored.get("validation.txt", "").splitlines()
+    shown = " ".join(word for verb in ("show", "results") for word in command("study", verb, study, "--home", home, "--verbose").stdout.split())
+    assert not (lost := [text for text in texts if " ".join(text.split()) not in shown]), f"it no longer says: {lost[0]}"
+    return texts or None
+
+
 LINSPACE = "000080bfdedd5dbfbcbb3bbf999919bfeeeeeebeaaaaaabec8cc4cbe808888bd8288883dcacc4c3eaaaaaa3eeeeeee3e9999193fbbbb3b3fdedd5d3f0000803f"
 
 
@@ -423,7 +443,7 @@ def works(federation, was):
             stop_open_studies(home)
 
         write("probe/new.toml", f"[variable]\nage = {{ range = [0, 120], step = 1 }}\n{variable} = {{ levels = {LEVELS[variable]} }}\n")
-        flags = ["--scheme", "paillier"] * ("key" in expected["members"][homes[0]]) + ["--helper", "relay"] * ("relay" in homes)
+        flags = ["--scheme", "paillier"] * ("key" in expected["members"][homes[0]]) + ["--helper", homes[-1]] * (homes[-1] in ("relay", "helper"))
         consenting(homes[0], "study", "propose", *OFFICE, "--name", "new", "--dictionary", "probe/new.toml", "--ask", f"lm(age ~ {variable})", *flags)
         approve("new", homes[1:])
         command("study", "watch", "new", "--home", homes[0])
@@ -457,6 +477,8 @@ with tempfile.TemporaryDirectory(dir=os.environ.get("WORK")) as WORK:
     each("models", "fitted models predict the same", models, fitted)
     each("programs", "models of programs predict the same", programs, trained)
     each("scores", "they keep their errors and probabilities", [m for m in models if m.startswith("aachen ")], scored)
+    each("risks", "survival models keep their risks", [m for m in models if m.startswith("aachen ")], forecast)
+    each("texts", "packs keep their findings, and helpers their scores", [f for f in finished if f.startswith(("bern ", "helper "))], quoted)
     if IS_RECORDING:
         for home, was in expected["balances"].items():
             keeps_payments(home, was)
