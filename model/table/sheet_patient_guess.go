@@ -12,6 +12,7 @@ import (
 
 // This file finds the patients' column where no header names it. That is a declared identifier whose values are mostly distinct, or a
 // column of labels or serial numbers whose repeated values join rows that agree in sex, age or the like. The rows of a facility disagree.
+// The guess errs towards joining rows: that costs some precision, whereas ε would otherwise cover a row and not a patient.
 
 // These patterns match the words of a header.
 var (
@@ -20,7 +21,7 @@ var (
 		`^(n|no|nr|num|numero) (de )?(dossier|historia)`)
 	keyName = regexp.MustCompile(`(^| )(id|token|pseudonym)( |$)|.(identifier|key)$`)
 	// numberName is that of an identifier or of a count.
-	numberName = regexp.MustCompile(`.( nr| no| num| nbr|number|nummer)$`)
+	numberName = regexp.MustCompile(`.( nr| no| num| nbr|number|nummer)$|^(case|person|member|client|recipient|donor|mother|infant|child)$`)
 	// otherName is that of something which patients share, or of a measurement, although its rows may agree.
 	otherName = regexp.MustCompile(`(^| )(` + places + `|` + professionWords + `|room|bed|type|group|pair|set|match(ed)?|` +
 		`(first|given|fore|vor) ?name|weight|income|salary|costs?|charges?|count)( ?(id|no|nr|num|number|code|name))?$|diagnos`)
@@ -33,6 +34,7 @@ var (
 const (
 	maxKeyColumns = 12 // columns whose rows are compared, each of which takes 16 bytes a row
 	maxTraits     = 6
+	maxCounts     = 200 // the distinct values that a column of small counts can have
 
 	minAgreement = 0.8  // the share of a column's patients whose rows must agree in each trait
 	maxCommon    = 0.85 // a trait in which more neighbouring patients agree proves nothing
@@ -47,6 +49,7 @@ type keyColumn struct {
 	patientIndex
 	isDeclared bool
 	isKey      bool     // its header is an identifier's
+	isLabel    bool     // its values are no quantities, but texts or codes with leading zeros
 	mark       byte     // decimal
 	order      []uint64 // by row below the names: the cell's number, or else a hash
 }
@@ -154,7 +157,7 @@ func (s *sheet) declaredColumns(m *Mapping, d *Dictionary) (columns []int) {
 	return columns
 }
 
-// keyColumns returns the columns whose first cells are labels or serial numbers, and for which a header or a trait could speak.
+// keyColumns returns the columns whose first cells are labels, or serial numbers for which a header or a trait could speak.
 func (s *sheet) keyColumns(hasTraits bool) (columns []*keyColumn) {
 	const sampledCells = 1_000_000
 
@@ -163,7 +166,7 @@ func (s *sheet) keyColumns(hasTraits bool) (columns []*keyColumn) {
 		_, unit := LabelAndUnit(header)
 		words := wordsOf(header)
 		isOther := otherName.MatchString(words) || ageName.MatchString(words) || traitName.MatchString(words)
-		if header != "" && (isKeyName(header) && !otherName.MatchString(words) || hasTraits && unit == "" && !isOther) {
+		if header != "" && (isKeyName(header) && !otherName.MatchString(words) || unit == "" && !isOther) {
 			samples[at] = map[string]bool{}
 		}
 	}
@@ -177,7 +180,7 @@ func (s *sheet) keyColumns(hasTraits bool) (columns []*keyColumn) {
 
 	for at, values := range samples {
 		if len(values) >= minToJudge {
-			if c := s.keyColumn(at); c.holdsKeys(values) {
+			if c := s.keyColumn(at); c.holdsKeys(values) && (hasTraits || c.isKey || c.isLabel) {
 				columns = append(columns, c)
 			}
 		}
@@ -190,8 +193,8 @@ func (s *sheet) keyColumns(hasTraits bool) (columns []*keyColumn) {
 var measuredText = regexp.MustCompile(`^[-+<>≤≥=\[( ]*\d*([.,:]\d+)+( ?\D+)?$|^[-<>≤≥\[(]|^\d+ \D+$|` +
 	`^(\d{4}[-/]\d\d?[-/]\d\d?|\d\d?[-/.](\d\d?|\pL{3})[-/.]\d\d(\d\d)?)([ T].*)?$`)
 
-// holdsKeys reports whether some distinct values are labels or serial numbers, and no measurements or dates. It clears isKey for what may
-// be a count.
+// holdsKeys reports whether some distinct values are labels or serial numbers, and no measurements or dates. It sets isLabel, and clears
+// isKey for what may be a count.
 func (c *keyColumn) holdsKeys(values map[string]bool) bool {
 	var numbers []float64
 	var formats cellFormats
@@ -205,10 +208,11 @@ func (c *keyColumn) holdsKeys(values map[string]bool) bool {
 		}
 	}
 
+	c.isLabel = 2*len(numbers) < len(values) || 2*formats.codes > len(values)
 	switch {
 	case 5*measured > len(values), 2*formats.compact > len(values):
 		return false
-	case 2*len(numbers) < len(values), c.isDeclared, 2*formats.codes > len(values):
+	case c.isLabel, c.isDeclared:
 		return true
 	}
 
@@ -224,7 +228,7 @@ func (c *keyColumn) holdsKeys(values map[string]bool) bool {
 	const maxEvenSpread = 2.1 // it is 1.8 for a uniform distribution, and 2.4 for a normal one
 	isEven := quantile(95)-quantile(5) < maxEvenSpread*(quantile(75)-quantile(25))
 	isCalledKey := keyName.MatchString(wordsOf(c.column))
-	c.isKey = isCalledKey || c.isKey && quantile(5) >= 1000
+	c.isKey = isCalledKey || c.isKey && (quantile(5) >= 1000 || len(numbers) > maxCounts)
 	return isCalledKey || 4*consecutive > 3*len(numbers) || isEven || quantile(50) >= 1e7
 }
 
@@ -350,8 +354,8 @@ func (c *keyColumn) groups(roles []role) (groups [][]int) {
 	return groups
 }
 
-// joinsPatients reports whether the rows of each value are one patient's. Unless the column is declared, no trait may contradict that.
-// The traits must also rule out chance, unless the header speaks for it.
+// joinsPatients reports whether the rows of each value are one patient's. Traits that agree beyond chance show that, whatever the
+// others do, since these may be a donor's or an infant's. Without such evidence, the values must be many, and have few rows each.
 func (c *keyColumn) joinsPatients(roles []role, traits []*trait) bool {
 	groups := c.groups(roles)
 	rows := c.rows - c.unnamed
@@ -361,20 +365,19 @@ func (c *keyColumn) joinsPatients(roles []role, traits []*trait) bool {
 		return true
 	}
 
-	chance := 1.0
+	chance, allAgree := 1.0, true
 	for _, t := range traits {
 		agrees, own := t.test(groups, 1)
 		if t.isAge && !agrees {
 			agrees, own = t.test(groups, maxAgeing)
 		}
-		if !agrees {
-			return false
-		}
 		chance *= own
+		allAgree = allAgree && agrees
 	}
 
 	hasFewRows := len(groups) >= 5*fewPatients && rows < maxRowsPerPatient*len(groups)
-	return chance <= maxChance || c.isKey && (isMostlyDistinct || traits == nil && hasFewRows)
+	hasCommonLevel := largest >= minPrivateSharers && 20*largest > rows // as a list of diagnoses has, or "none" among remarks
+	return chance <= maxChance || c.isKey && (isMostlyDistinct || hasFewRows) || c.isLabel && allAgree && hasFewRows && !hasCommonLevel
 }
 
 // reportGuess says that the patients' column is a guess, or that a snapshot is read without the one that it would have today.

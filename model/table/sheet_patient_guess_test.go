@@ -37,33 +37,51 @@ func TestPatientsAreFoundUnderAnUnknownHeader(t *testing.T) {
 	pairs := func(p person) any { return 7000 + p.number%500 } // which join different patients
 	hormone := func(p person) any { return map[string]int{"F": 20, "M": 70}[p.sex] + p.draw.IntN(50) }
 	numbered := invent("id,who,sex,crp", 600, func(i int) string { return fmt.Sprint(i, ",k", i/3, ",", i/3%7%2, ",1") })
+	withOthersSex := func(text, header string) string {
+		lines := strings.Split(strings.TrimSpace(text), "\n")
+		random := rand.New(rand.NewPCG(1, 2))
+		for i := range lines[1:] {
+			lines[i+1] += []string{",F", ",M"}[random.IntN(2)]
+		}
+		lines[0] += "," + header
+		return strings.Join(lines, "\n") + "\n"
+	}
+	twice := func(header, format string) string {
+		return invent(header+",crp", 600, func(i int) string { return fmt.Sprintf(format+",1", 1+i/2) })
+	}
 
 	for name, c := range map[string]struct {
 		text, dictionary, mapping string
 		patients                  int
 	}{
-		"serial numbers":           {visits("COHKEY", serial, thrice), "", "", 200},
-		"from one":                 {visits("nn", func(p person) any { return p.number + 1 }, thrice), "", "", 200},
-		"with thousands":           {visits("nn", func(p person) any { return fmt.Sprintf(`"5,%03d"`, 3*p.number) }, thrice), "", "", 200},
-		"labels":                   {visits("who", token, func(row int) int { return row % 200 }), "", "", 200},
-		"under nameless headers":   {replaceHeader(visits("who", token, thrice), "v1,v2,v3,crp"), "", "", 200},
-		"beside numbers of rows":   {numbered, "", "", 200},
-		"one patient of many rows": {visits("who", token, oneReturns), "", "", 451},
-		"a record's number":        {visits("MRD No.", pairs, once), "", "", 500},
-		"declared":                 {visits("who", pairs, once), "\nwho = { identifier = true }", "", 500},
-		"declared and mapped":      {visits("who", pairs, once), "\nk = { identifier = true }", "column.k = 'who'", 500},
-		"a key without traits":     {invent("Donor ID,crp", 600, func(i int) string { return fmt.Sprint(i/3, ",1") }), "", "", 200},
+		"serial numbers":               {visits("COHKEY", serial, thrice), "", "", 200},
+		"from one":                     {visits("nn", func(p person) any { return p.number + 1 }, thrice), "", "", 200},
+		"with thousands":               {visits("nn", func(p person) any { return fmt.Sprintf(`"5,%03d"`, 3*p.number) }, thrice), "", "", 200},
+		"labels":                       {visits("who", token, func(row int) int { return row % 200 }), "", "", 200},
+		"under nameless headers":       {replaceHeader(visits("who", token, thrice), "v1,v2,v3,crp"), "", "", 200},
+		"beside numbers of rows":       {numbered, "", "", 200},
+		"one patient of many rows":     {visits("who", token, oneReturns), "", "", 451},
+		"a record's number":            {visits("MRD No.", pairs, once), "", "", 500},
+		"declared":                     {visits("who", pairs, once), "\nwho = { identifier = true }", "", 500},
+		"declared and mapped":          {visits("who", pairs, once), "\nk = { identifier = true }", "column.k = 'who'", 500},
+		"a key without traits":         {invent("Donor ID,crp", 600, func(i int) string { return fmt.Sprint(i/3, ",1") }), "", "", 200},
+		"beside a donor's sex":         {withOthersSex(visits("who", token, thrice), "donor_sex"), "", "", 200},
+		"a key beside an infant's sex": {withOthersSex(twice("mother_no", "%d"), "infant_sex"), "", "", 300},
+		"labels without traits":        {twice("who", "C%d"), "", "", 300},
+		"cases without traits":         {twice("case", "%d"), "", "", 300},
+		"a household":                  {visits("Family ID", pairs, once), "", "", 500},
 
-		"overruled":            {visits("COHKEY", serial, thrice), "", "patient = 'none'", 600},
-		"a facility":           {visits("Unit Id", func(p person) any { return 410000 + 37*p.draw.IntN(24) }, once), "", "", 600},
-		"a household":          {visits("Family ID", pairs, once), "", "", 600},
-		"a declared physician": {visits("who", func(p person) any { return p.draw.IntN(90) }, once), "\nwho = { identifier = true }", "", 600},
-		"a measurement":        {visits("ferritin", func(p person) any { return int(9000 + 2000*p.draw.NormFloat64()) }, thrice), "", "", 600},
-		"with a unit":          {visits("volume (ml)", serial, thrice), "", "", 600},
-		"decimals":             {visits("score", func(p person) any { return p.draw.Float64() }, thrice), "", "", 600},
-		"dates":                {visits("seen", func(p person) any { return fmt.Sprintf("%d-05-01", 1800+p.number) }, thrice), "", "", 600},
-		"a hormone":            {replaceHeader(visits("level", hormone, once), "level,sex,other,crp"), "", "", 600},
-		"a count":              {invent("Lymph node number,crp", 600, func(i int) string { return fmt.Sprint(i%80, ",1") }), "", "", 600},
+		"labels whose rows disagree": {withOthersSex(twice("drug", "D%d"), "sex"), "", "", 600},
+		"days without traits":        {twice("time", "%d"), "", "", 600},
+		"overruled":                  {visits("COHKEY", serial, thrice), "", "patient = 'none'", 600},
+		"a facility":                 {visits("Unit Id", func(p person) any { return 410000 + 37*p.draw.IntN(24) }, once), "", "", 600},
+		"a declared physician":       {visits("who", func(p person) any { return p.draw.IntN(90) }, once), "\nwho = { identifier = true }", "", 600},
+		"a measurement":              {visits("ferritin", func(p person) any { return int(9000 + 2000*p.draw.NormFloat64()) }, thrice), "", "", 600},
+		"with a unit":                {visits("volume (ml)", serial, thrice), "", "", 600},
+		"decimals":                   {visits("score", func(p person) any { return p.draw.Float64() }, thrice), "", "", 600},
+		"dates":                      {visits("seen", func(p person) any { return fmt.Sprintf("%d-05-01", 1800+p.number) }, thrice), "", "", 600},
+		"a hormone":                  {replaceHeader(visits("level", hormone, once), "level,sex,other,crp"), "", "", 600},
+		"a count":                    {invent("Lymph node number,crp", 600, func(i int) string { return fmt.Sprint(i%80, ",1") }), "", "", 600},
 	} {
 		d, m := parse(t, crpOnly+c.dictionary, c.mapping)
 		m.Options = Options{AsksDoubts: true, Training: &Training{}}
