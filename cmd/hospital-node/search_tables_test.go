@@ -56,6 +56,8 @@ func TestEarlierFindingsInTablesStayMended(t *testing.T) {
 	s.play(1, []string{"coded-gaps", "privacy"})
 	s.play(1, []string{"strays", drawn.Large})
 	s.play(1, []string{"strays", "event-0-1", drawn.Large})
+	s.play(1, []string{"exact-strays", drawn.Large})
+	s.play(1, []string{"exact-strays", "event-0-1", drawn.Large})
 	s.play(812093611, []string{"other-unit", "german"})
 	s.play(1, []string{"hand-typed", "privacy"})
 	s.play(1, []string{"visits", "privacy"})

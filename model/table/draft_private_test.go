@@ -43,13 +43,21 @@ func TestAThirdClassNeedsAsManyPatientsAsALevel(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "export.csv")
 		require.NoError(t, os.WriteFile(file, []byte(export), 0o600))
 
-		options := Options{WithoutRanges: true, Outcomes: []Outcome{{Name: "outcome"}}, Training: &Training{Decisive: []string{"outcome"}}}
-		draft, err := Describe(t.Context(), &Mapping{File: file, Options: options}, nil)
-		require.NoError(t, err)
-		d, err := ParseDictionary([]byte(draft.Dictionary))
-		require.NoError(t, err)
-		if got := slices.Sorted(slices.Values(d.Find("outcome").Levels)); !slices.Equal(got, c.want) {
-			t.Errorf("%+v: the classes are %q", c, got)
+		for _, isPrivate := range []bool{true, false} {
+			options := Options{WithoutRanges: isPrivate, ListsCodes: true, Outcomes: []Outcome{{Name: "outcome"}}}
+			options.Training = &Training{Decisive: []string{"outcome"}}
+			draft, err := Describe(t.Context(), &Mapping{File: file, Options: options}, nil)
+			require.NoError(t, err)
+			d, err := ParseDictionary([]byte(draft.Dictionary))
+			require.NoError(t, err)
+
+			want := c.want
+			if !isPrivate && c.third == "died" && c.thirds == 19 { // too few to be published beside ε, but too many to be strays
+				want = []string{"care", "died", "home"}
+			}
+			if got := slices.Sorted(slices.Values(d.Find("outcome").Levels)); !slices.Equal(got, want) {
+				t.Errorf("%+v, private %v: the classes are %q, want %q", c, isPrivate, got, want)
+			}
 		}
 	}
 }

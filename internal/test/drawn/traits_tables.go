@@ -53,11 +53,12 @@ var tableTraits = map[string]trait{
 
 // flagTraits change the command line.
 var flagTraits = map[string]trait{
-	"network":    approximate("--model", "mlp"),
-	"privacy":    privacy,
-	"strays":     strayOutcomes,
-	"dictionary": func(w *World) { w.HasDictionary, w.IsApproximate = true, true },
-	"without":    without,
+	"network":      approximate("--model", "mlp"),
+	"privacy":      privacy,
+	"strays":       func(w *World) { privacy(w); strayOutcomes(w) },
+	"exact-strays": strayOutcomes,
+	"dictionary":   func(w *World) { w.HasDictionary, w.IsApproximate = true, true },
+	"without":      without,
 	"absence": func(w *World) {
 		w.Flags = []string{"--drop", fmt.Sprintf("%d@train%d+%d", 1+w.partner(), 1+w.random.IntN(5), 1+w.random.IntN(4))}
 	},
@@ -178,9 +179,11 @@ func readmissions(w *World) {
 	w.IsApproximate = true
 }
 
-// visits adds the patients' labels under a header that says nothing. Some of a partner's patients have two rows, which agree in age and sex.
+// visits adds the patients' labels under a header that says nothing. Some of a partner's patients have two rows, which agree in age and sex,
+// but not in their donors' sex.
 func visits(w *World) {
 	w.RepeatsAt = cmp.Or(w.RepeatsAt, w.partner())
+	w.addLevels("donor_sex", Input, []string{"F", "M"}, func(row int) int { return row % 2 })
 	other("COH", func(w *World, row int) string {
 		if w.sites[row] == w.RepeatsAt && row%4 == 1 {
 			for _, c := range []*Column{w.Columns[0], w.Columns[2]} {
@@ -232,9 +235,8 @@ func approximate(flags ...string) trait {
 
 func privacy(w *World) { approximate("--privacy", "8")(w) }
 
-// strayOutcomes is privacy, with eight cells of the proposer's binary outcome that are neither of its values.
+// strayOutcomes gives the proposer's binary outcome eight cells that are neither of its values.
 func strayOutcomes(w *World) {
-	privacy(w)
 	c := w.Having(Outcome)[0]
 	if w.Kind != Event || w.IsEvent != nil || c.Doubt != "" || slices.ContainsFunc(c.Values, math.IsNaN) {
 		return
