@@ -24,8 +24,8 @@ func TestNodesAnswerAsR(t *testing.T) {
 	asked := long.Some(t, 11) // model/analysis compares every case with R, also with exact curves and quartiles
 	thinned := long.Thin(t, 11)
 	for _, c := range cases.All(t, "") {
-		// Only exact quartiles and imputations give R's figures in these cases, and a study has neither.
-		if !asked() || c.Name == "heart-table1" || c.Name == "diabetes442-imputed-complete" {
+		// Only exact quartiles give R's figures in this case, and a study has none.
+		if !asked() || c.Name == "heart-table1" {
 			continue
 		}
 		t.Run(c.Name, func(t *testing.T) {

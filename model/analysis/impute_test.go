@@ -128,6 +128,17 @@ func TestImputationIsTheSameAgain(t *testing.T) {
 	}
 }
 
+func TestAnImputationOfNothingIsThePlainFit(t *testing.T) {
+	tables := gappy(func(int, int) bool { return false })
+	got := ask(t, question(t, imputedBMI, Context{Dictionary: ward}), tables)[0]
+	want := ask(t, question(t, "lm(hba1c ~ age + bmi + sex)", Context{Dictionary: ward}), tables)[0]
+	for i, term := range want.Terms {
+		if d := math.Abs(float64((got.Terms[i].Estimate - term.Estimate) / term.StdError)); !(d <= 1e-9) {
+			t.Errorf("got %+v, want %+v", got.Terms[i], term)
+		}
+	}
+}
+
 // TestImputationBesideOddGaps: a hospital that lacks a variable, an outcome that some lack, a level that one hospital has, and nobody
 // who lacks anything are all answered.
 func TestImputationBesideOddGaps(t *testing.T) {

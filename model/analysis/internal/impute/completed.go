@@ -153,7 +153,8 @@ func (a ChainedEquations) completedTable(state engine.State, p *completedData, r
 		filled.Columns[i.name] = column
 	}
 
-	if a.perturbs {
+	// The resampling cancels only over several tables, and a single one has no imputed values to hide.
+	if a.perturbs && a.imputations(state) > 1 {
 		a.mix(state, p, &filled, k)
 	}
 	return &filled
