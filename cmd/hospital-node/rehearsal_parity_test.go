@@ -151,7 +151,7 @@ func TestARehearsalEndsAsItsStudy(t *testing.T) {
 		example, members, flags string
 		refused                 int // answers
 	}{
-		"a crude beside an adjusted glm": {"ward", four, crude + " --ask 'glm(readmitted ~ age + smoker, binomial)'", 2},
+		"a crude beside an adjusted glm": {"ward", four, crude + " --ask 'glm(readmitted ~ age + smoker, binomial)'", 0},
 		"both on the same patients":      {"ward", four, crude + " --ask 'glm(readmitted ~ age + smoker, binomial)' --complete", 0},
 		"a rare level":                   {"ward", four, asked + "'glm(died ~ I(age > 93), binomial)'", 1},
 		"curves, quartiles and ranks":    {"ward", four, asked + "'survfit(Surv(days, died) ~ arm)' --ask 'table1(age ~ arm)' --ask 'wilcox.test(age ~ arm)'", 0},

@@ -14,8 +14,8 @@ import (
 )
 
 // Two answers that sum the same variable can be subtracted, which gives its total over the patients who are in only one of them. This
-// file therefore judges those patients as a group. If the group is too small, both questions are refused: an answer to either would
-// stand in the way of the corrected study, which would differ from it by the same few patients.
+// file therefore judges those patients as a group. If the group is too small, and narrowing does not remove it, both questions are
+// refused: an answer to either would stand in the way of the corrected study, which would differ from it by the same few patients.
 
 // sample is a set of patients over whom a question sums.
 type sample struct {
@@ -171,10 +171,10 @@ func (t Together) countDifference(d difference, rows *table.Table) (differing, s
 // the rule on groups. Its length is 0 in any other sum, and in a study on shares: see [Together.SparseDifferences].
 func (t Together) differencesStep(parts []engine.State) (all []difference, length int) {
 	isCounted := func(own engine.State) bool { return own[engine.KeyHospitals] != nil }
-	if len(t) == 0 || t[0].context.Coefficients || slices.ContainsFunc(parts, isCounted) {
+	if len(t) == 0 || t[0].context.Coefficients || slices.ContainsFunc(parts, isCounted) || slices.ContainsFunc(parts, awaitsObjections) {
 		return nil, 0
 	}
-	if all = t.differences(); all == nil {
+	if all = t.narrowed(parts).differences(); all == nil {
 		return nil, 0
 	}
 	return all, 1 + disclosure.Steps*len(all)
@@ -201,13 +201,13 @@ func (t Together) judgeDifferences(all []difference, sum []float64, parts []engi
 		return err
 	}
 
-	few := make([]bool, len(all))
-	for i, d := range all {
-		few[i] = sum[0] > 0 && disclosure.SizeAt(sum[1:], i).Shows(d.isDerived)
+	small := revealing(all, func(at int) bool { return sum[0] > 0 && disclosure.SizeAt(sum[1:], at).Shows(all[at].isDerived) },
+		func(i int) bool {
+			return t[i].refused(parts[i]) == "" || t[i].given(parts[i]).needsSmallGroupCheck(parts[i])
+		})
+	if !t.narrow(small, parts) {
+		refuseBoth(small, parts)
 	}
-	t.refuseSmall(all, few, parts, func(q *Question, own engine.State) bool {
-		return q.refused(own) == "" || q.given(own).needsSmallGroupCheck(own)
-	})
 	return nil
 }
 
@@ -227,19 +227,27 @@ func (t Together) SparseDifferences(rows *table.Table) (list []Sparse) {
 // CheckedDifferences returns the state after the check of those groups, which follows the checks of the questions.
 func (t Together) CheckedDifferences(known Known, few []bool) Known {
 	parts := t.parts(known)
-	t.refuseSmall(t.differences(), few, parts, func(q *Question, own engine.State) bool { return q.tooFew(own[keyFew]) == "" })
+	mayPass := func(i int) bool { return t[i].tooFew(parts[i][keyFew]) == "" }
+	refuseBoth(revealing(t.differences(), func(at int) bool { return few[at] }, mayPass), parts)
 	return t.joined(known, parts)
 }
 
-// refuseSmall refuses both questions of each small difference, unless one of them can have no answer anyway.
-func (t Together) refuseSmall(all []difference, few []bool, parts []engine.State, mayPass func(*Question, engine.State) bool) {
-	before := slices.Clone(parts)
+// revealing returns the small differences whose questions may both be answered. A question without an answer cannot be subtracted.
+func revealing(all []difference, isSmall func(at int) bool, mayPass func(question int) bool) (small []difference) {
 	for at, d := range all {
-		i, j := d.samples[0].question, d.samples[1].question
-		if few[at] && mayPass(t[i], before[i]) && mayPass(t[j], before[j]) {
-			parts[i] = before[i].With(keyNear, float64(j), num.Indicator(d.isDerived))
-			parts[j] = before[j].With(keyNear, float64(i), num.Indicator(d.isDerived))
+		if isSmall(at) && mayPass(d.samples[0].question) && mayPass(d.samples[1].question) {
+			small = append(small, d)
 		}
+	}
+	return small
+}
+
+// refuseBoth refuses both questions of each difference.
+func refuseBoth(small []difference, parts []engine.State) {
+	for _, d := range small {
+		i, j := d.samples[0].question, d.samples[1].question
+		parts[i] = parts[i].With(keyNear, float64(j), num.Indicator(d.isDerived))
+		parts[j] = parts[j].With(keyNear, float64(i), num.Indicator(d.isDerived))
 	}
 }
 

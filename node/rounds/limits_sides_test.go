@@ -41,7 +41,7 @@ func TestTrainingAndTestPatientsAreComparedSeparately(t *testing.T) {
 		require.NoError(t, err)
 		return sums
 	}
-	require.NoError(t, propose("first", 0, 0).remember(nil))
+	require.NoError(t, propose("first", 0, 0).remember())
 
 	const want = `"Q, where patients are held back for testing," leaves out 3 of your patients`
 	if near := propose("second", 12, 3).Near(); len(near) != 1 || !strings.Contains(near[0].String(), want) {

@@ -190,6 +190,10 @@ func (s *Study) briefQuestions(m Members, b Brief, steps ...string) Brief {
 			"You can withhold your consent if an earlier study used nearly the same patients. That stops only accidents."))
 	}
 
+	if asked.MayNarrow() {
+		b.Seen = append(b.Seen, "If missing values leave one question only a few more patients than another, both leave those patients out.")
+	}
+
 	b.Exact = append([]Fact{{"Questions", exact}}, s.definitions()...)
 	// Opens says in one sentence for each question which aggregates it reveals. Equal sentences are shown once.
 	opens := strings.Split(asked.Opens(), "\n")
