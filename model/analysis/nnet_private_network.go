@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"consilium/model/analysis/internal/adaptive"
 	"consilium/model/analysis/internal/dp"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/nnet"
@@ -56,6 +57,7 @@ func (n *PrivateNetwork) SetSmallest(hospitals int) {
 func (n *PrivateNetwork) For(member int, secret [32]byte) *PrivateNetwork {
 	own := *n.training
 	own.Nominator = nnet.Nominator{Member: member, Secret: secret}
+	own.Cache = &adaptive.RowCache{}
 	return &PrivateNetwork{n.questions, &own}
 }
 

@@ -38,13 +38,14 @@ func Factor(upper []float64, k int, zero float64, tolerance func(smallest float6
 			continue
 		}
 		row := c.row(i)
-		pivot := 1.0
 		for j := range i {
-			if c.row(j)[j] == 0 {
-				continue
-			}
-			row[j] = (upper[Triangle(k, j, i)]/c.Scale[i]/c.Scale[j] - Dot(row[:j], c.row(j)[:j])) / c.row(j)[j]
-			pivot -= float64(row[j] * row[j])
+			row[j] = upper[Triangle(k, j, i)] / c.Scale[i]
+		}
+		c.forward(row[:i])
+
+		pivot := 1.0
+		for _, x := range row[:i] {
+			pivot -= float64(x * x)
 		}
 		if !(pivot > limit) {
 			c.Dependent = append(c.Dependent, i)
@@ -78,14 +79,38 @@ func Dot(a, b []float64) float64 {
 // Forward solves D·L·u = v, leaving dependent columns at 0: ‖u‖² is vᵀ·H⁻¹·v of the others.
 func (c *Factors) Forward(v []float64) []float64 {
 	u := make([]float64, c.Order)
-	for i := range u {
-		row := c.row(i)
-		if row[i] == 0 {
-			continue
-		}
-		u[i] = (v[i]/c.Scale[i] - Dot(row[:i], u[:i])) / row[i]
-	}
+	copy(u, v)
+	c.forward(u)
 	return u
+}
+
+// forward is Forward in place, for the first len(u) columns. Each addition of a scalar product has to wait for the one before it, so four
+// rows are summed side by side. Each keeps the order of [Dot], and thus its bits.
+func (c *Factors) forward(u []float64) {
+	for first := 0; first < len(u); first += 4 {
+		last := min(first+4, len(u)) - 1
+		solved := u[:first]
+		r0, r1 := c.row(first)[:first], c.row(min(first+1, last))[:first]
+		r2, r3 := c.row(min(first+2, last))[:first], c.row(last)[:first]
+		var s0, s1, s2, s3 float64
+		for j, x := range solved {
+			s0 += float64(r0[j] * x)
+			s1 += float64(r1[j] * x)
+			s2 += float64(r2[j] * x)
+			s3 += float64(r3[j] * x)
+		}
+
+		sums := [...]float64{s0, s1, s2, s3}
+		for i := first; i <= last; i++ {
+			row, sum := c.row(i), sums[i-first]
+			for j := first; j < i; j++ {
+				sum += float64(row[j] * u[j])
+			}
+			if u[i] = (u[i]/c.Scale[i] - sum) / row[i]; row[i] == 0 {
+				u[i] = 0
+			}
+		}
+	}
 }
 
 // Solve is H⁻¹·v, given u = Forward(v), with 0 for dependent columns.

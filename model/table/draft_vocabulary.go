@@ -92,10 +92,19 @@ var valueSynonyms = [][]string{
 }
 
 func areSynonyms(a, b string) bool {
-	return strings.EqualFold(a, b) || slices.ContainsFunc(valueSynonyms, func(words []string) bool {
-		return slices.Contains(words, strings.ToLower(a)) && slices.Contains(words, strings.ToLower(b))
-	})
+	return strings.EqualFold(a, b) || slices.Contains(synonymsOf[strings.ToLower(a)], strings.ToLower(b))
 }
+
+// synonymsOf has, for each word of valueSynonyms, the words of all its lists.
+var synonymsOf = func() map[string][]string {
+	all := map[string][]string{}
+	for _, words := range valueSynonyms {
+		for _, word := range words {
+			all[word] = append(all[word], words...)
+		}
+	}
+	return all
+}()
 
 // likelyLevel returns the level that a text probably means, or "…".
 func likelyLevel(text string, levels []string) string {

@@ -16,7 +16,7 @@ const clearRho = 1e4
 
 // FitInTheClear takes all sums over some tables, with their clipping but without noise. It reports false if ctx has ended.
 func (p Problem) FitInTheClear(ctx context.Context, tables ...*table.Table) (Fit, bool) {
-	f := Fit{Problem: p, Number: 1, isClear: true}
+	f := Fit{Problem: p, Number: 1, isClear: true, Cache: &RowCache{}}
 	for !f.Done() && ctx.Err() == nil {
 		if f.Nominates() {
 			var lists [][]Nomination

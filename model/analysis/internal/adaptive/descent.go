@@ -3,6 +3,7 @@ package adaptive
 import (
 	"math"
 	"slices"
+	"sync"
 
 	"consilium/model/analysis/internal/num"
 	"consilium/model/cholesky"
@@ -130,7 +131,8 @@ func norm(x []float64) float64 { return math.Sqrt(cholesky.Dot(x, x)) }
 // gradient sums the clipped gradients by the whitened weights, at the point to which the momentum leads.
 func (f Fit) gradient() Sum {
 	k := f.columns()
-	whitening := f.whitening()
+	whitening := sync.OnceValue(f.whitening) // most sums are only asked for their length
+	whiten := f.whitener(whitening)
 	loss := f.family()
 	slopesBound := loss.clip * f.usualNorm
 	interceptUnit := interceptWeight * slopesBound / loss.largest
@@ -142,7 +144,7 @@ func (f Fit) gradient() Sum {
 	}
 
 	vector := func(row, v []float64) {
-		white := whitening.Forward(f.design(row))
+		white := whiten(row)
 		scores := scoresOf(ahead, white)
 		for output := range scores {
 			scores[output] += start[output]
@@ -159,14 +161,14 @@ func (f Fit) gradient() Sum {
 
 	learn := func(next *Fit, r revealed) {
 		for output := range f.outputs() { // the first value of a whitened row is 1/Scale[0]
-			r.values[output*k] /= whitening.Scale[0] * interceptUnit
+			r.values[output*k] /= whitening().Scale[0] * interceptUnit
 		}
-		next.descend(f.Step(), whitening, ahead, r)
+		next.descend(f.Step(), whitening(), ahead, r)
 	}
 	sum := Sum{Length: len(ahead), bound: slopesBound * math.Sqrt(1+interceptWeight*interceptWeight), vector: vector, learn: learn}
 	if f.isSurvival() {
-		weights := whitening.Solve(ahead)
-		return f.withBaseline(sum, func(row []float64) float64 { return cholesky.Dot(weights, f.design(row)) })
+		weights := sync.OnceValue(func() []float64 { return whitening().Solve(ahead) })
+		return f.withBaseline(sum, func(row []float64) float64 { return cholesky.Dot(weights(), f.design(row)) })
 	}
 	return sum
 }

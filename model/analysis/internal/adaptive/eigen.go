@@ -48,16 +48,18 @@ func sweep(a, vectors [][]float64) (rotated bool) {
 			tau := (a[q][q] - a[p][p]) / (2 * a[p][q])
 			tangent := math.Copysign(1, tau) / (math.Abs(tau) + math.Sqrt(1+square(tau)))
 			cosine := 1 / math.Sqrt(1+square(tangent))
-			rotate := func(x, y *float64) {
-				*x, *y = cosine*(*x-float64(tangent**y)), cosine*(*y+float64(tangent**x))
+			rotate := func(x, y float64) (float64, float64) {
+				return cosine * (x - float64(tangent*y)), cosine * (y + float64(tangent*x))
 			}
 
-			for i := range a {
-				rotate(&a[p][i], &a[q][i])
-				rotate(&vectors[p][i], &vectors[q][i])
+			for _, m := range [...][][]float64{a, vectors} {
+				first, second := m[p], m[q][:len(m[p])]
+				for i := range first {
+					first[i], second[i] = rotate(first[i], second[i])
+				}
 			}
-			for i := range a {
-				rotate(&a[i][p], &a[i][q])
+			for _, row := range a {
+				row[p], row[q] = rotate(row[p], row[q])
 			}
 		}
 	}

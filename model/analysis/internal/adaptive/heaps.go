@@ -35,8 +35,21 @@ func (f Fit) heapOf(l level) (float64, bool) {
 	return table.UsualCodes[l.code-1], true
 }
 
-// findSpecialValues derives each number's heaps from the levels, and its codes from its final scale.
+// findSpecialValues derives each number's heaps from the levels, and its codes from its final scale. It also notes in each level what every
+// row would otherwise derive again.
 func (f *Fit) findSpecialValues() {
+	f.levels = slices.Clone(f.levels)
+	for i := range f.levels {
+		l := &f.levels[i]
+		l.isGap, l.value, l.unit = l.code == f.levelsOf(l.column), float64(l.code), 1
+		if heap, isHeap := f.heapOf(*l); isHeap {
+			l.value = heap
+		}
+		if !f.IsPlain() {
+			l.unit = min(maxUnit, 1/math.Sqrt(l.variance()))
+		}
+	}
+
 	f.numbers = slices.Clone(f.numbers)
 	for i := range f.inputNumbers() {
 		n := &f.numbers[i]

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"gonum.org/v1/gonum/floats"
+
 	"consilium/model/cholesky"
 )
 
@@ -25,9 +27,7 @@ func (f Fit) secondMoments() Sum {
 		x := f.design(row)
 		for i := range k {
 			v[0] = x[i] * x[i]
-			for j := i + 1; j < k; j++ {
-				v[j-i] = math.Sqrt2 * x[i] * x[j]
-			}
+			floats.ScaleTo(v[1:k-i], math.Sqrt2*x[i], x[i+1:])
 			v = v[k-i:]
 		}
 	}

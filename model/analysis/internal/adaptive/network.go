@@ -92,7 +92,7 @@ func (f Fit) standardisedColumns() (columns []fitted.Standardised) {
 		v := f.Inputs[l.column]
 		factor := fitted.Factor{Variable: v.Name}
 		switch heap, isHeap := f.heapOf(l); {
-		case f.isGap(l):
+		case l.isGap:
 			factor.Function = table.ImputeIndicator
 		case isHeap:
 			factor = fitted.Heap(v.Name, heap)
@@ -124,7 +124,7 @@ func (f Fit) Design(t *table.Table) model.Design {
 	d := model.Design{X: model.NewMatrix(t.Rows, 1+f.Features()), Y: t.Columns[f.Outcome.Name]}
 	for i := range t.Rows {
 		d.X.Data[i*d.X.Stride] = 1
-		copy(d.X.Data[i*d.X.Stride+1:], f.standardised(read(i)))
+		f.standardise(read(i), d.X.Data[i*d.X.Stride+1:])
 	}
 	return d
 }

@@ -194,6 +194,7 @@ func (p *Private) adaptiveBlocks(state engine.State) []block {
 
 // fitBlock is the next sum of the fit. Its scale depends on the state only through the sum's number and length.
 func (p *Private) fitBlock(f adaptive.Fit) block {
+	f.Cache = p.Cache
 	sum := f.Next()
 	scale, _ := p.sumScale(f.Number, sum.Length)
 

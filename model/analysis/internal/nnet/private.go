@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"consilium/model"
+	"consilium/model/analysis/internal/adaptive"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/privacy"
@@ -22,6 +23,7 @@ type Private struct {
 	Helping   int // how many of those in the sum that is taken have no patients, and have only added noise
 
 	Nominator Nominator
+	Cache     *adaptive.RowCache // of the same member
 
 	setup, gradient privacy.Scale
 	metrics, risks  privacy.Metrics
