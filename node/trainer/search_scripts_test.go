@@ -82,7 +82,7 @@ func TestEveryRemedyTrains(t *testing.T) {
 // TestClassesAreBalancedAsOnPooledData has skewed hospitals, whose own counts are far from those of all.
 func TestClassesAreBalancedAsOnPooledData(t *testing.T) {
 	s := newScriptSearch(t)
-	for _, trait := range []string{"own counts", "own sampler"} {
+	for _, trait := range []string{"own counts", "own sampler", "drawn class"} {
 		if verdicts := s.follow(1, []string{"skewed", trait}); !slices.Equal(verdicts, []string{"refused", "equal"}) {
 			t.Errorf("%s leads to %v, want a refusal whose remedy gives the pooled model", trait, verdicts)
 		}
@@ -116,6 +116,7 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"batch norm,kept statistics", "equal"},
 		{"autocast in step", "equal"},
 		{"autocast in forward", "equal"},
+		{"open file", "equal"},
 	} {
 		if j := s.play(1, strings.Split(c[0], ",")); j.Verdict != c[1] {
 			t.Errorf("%v, want %s\n%s", j, c[1], j.said)

@@ -22,7 +22,7 @@ def describe(setup: Setup) -> list[dict[str, str]]:
 
     if classes := loaders.digest_classes(setup.dataset):
         found.append(("classes", type(setup.dataset).__name__, "", classes))
-    found += [("length", type(dataset).__name__, str(len(dataset)), period) for dataset, period in lengths.periods(setup.dataset)]
+    found += [("length", name, str(length), period) for name, length, period in setup.given.examine(lengths.periods)]
     found += [("sampler", "", place, weight) for place, weight in sampler_weights.by_class(setup.learner.learn).items()]
 
     # A step may refer to all examples, or to a weight for each.

@@ -1,18 +1,20 @@
 """Loads the examples of a Dataset in batches, and leaves out those that cannot be read."""
-import errno, hashlib, os, random, re, sys, traceback
+import errno, functools, hashlib, os, random, re, sys, traceback
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Any, NamedTuple, Optional
+from typing import Any, NamedTuple, Optional, TypeVar
 
 import numpy as np
 import torch
-from torch.utils.data import DataLoader, default_collate
+from torch.utils.data import default_collate
 
 from .. import torchrun
 from .._model.lightning_hooks import BatchHooks
 from . import generators
-from .parcels import Parcel
 from .sampler import Sampler
 from .table import Rows
+from .workers import Workers
+
+Result = TypeVar("Result")
 
 
 class Batch(NamedTuple):
@@ -26,7 +28,7 @@ class Examples:
 
     def __init__(self, data: Any, device: torch.device, dtype: torch.dtype, collate: Optional[Callable[[list[Any]], Any]] = None,
                  workers: int = 0, patients: Optional[list[int]] = None, hooks: Optional[BatchHooks] = None,
-                 max_batch: Optional[int] = None) -> None:
+                 max_batch: Optional[int] = None, prepare_worker: Optional[Callable[[int], Any]] = None) -> None:
         # A Dataset of another length does not follow the table row by row, so it is unknown whose its examples are.
         self.patients: Optional[Sequence[int]] = patients if patients is not None and len(patients) == len(data) else None
         self.unreadable: set[int] = set()  # as far as they have been tried
@@ -35,14 +37,7 @@ class Examples:
         self.hooks = hooks
         self.sampler: Optional[Sampler] = None  # without one, all examples are drawn alike
         self.max_batch = max_batch  # that of the script's loader, whose examples may be too large or too unequal for more
-
-        # This list is the loader's sampler, and _load_by_workers refills it in place. One request is a worker's piece of a batch, so the
-        # loader neither batches nor collates.
-        self._requests: list[tuple[list[int], int]] = []
-        self._loader: Any = None
-        if workers:
-            self._loader = DataLoader(_Pieces(self._source), batch_size=None, sampler=self._requests, collate_fn=lambda piece: piece,
-                                      num_workers=workers, persistent_workers=True, multiprocessing_context="fork")
+        self._workers = Workers(self._source, workers, prepare_worker) if workers and len(data) else None
 
     def __len__(self) -> int:
         return len(self._source.data)
@@ -50,7 +45,7 @@ class Examples:
     def load(self, indices: Sequence[int], seed: int, hook_seed: Optional[int] = None) -> Any:
         """One batch on the device, loaded by this rank alone, or None if none of its examples can be read. With hook_seed, the
         random numbers of the hooks do not depend on the examples."""
-        batch = self._source[list(indices), seed]
+        batch = self._read(indices, seed)
         self._log_unreadable(batch.failures)
         self.why_no_batch = "" if batch.indices else next(iter(batch.failures.values()), "")
         if self.hooks and hook_seed is not None:
@@ -59,11 +54,25 @@ class Examples:
 
     def collated(self, indices: Sequence[int]) -> Any:
         """One batch as collate makes it, before any hook or conversion."""
-        return self._source[list(indices), 0].data
+        return self._read(indices, 0).data
+
+    def _read(self, indices: Sequence[int], seed: int) -> Batch:
+        """A few examples are read faster by this process, but its copy of the Dataset has not been through a worker_init_fn."""
+        if self._workers and self._workers.are_prepared and len(indices):
+            return next(self._load_by_workers(self._workers, [list(indices)], seed))
+        return self._source[list(indices), seed]
+
+    def examine(self, function: Callable[[Any], Result]) -> Result:
+        """Calls a module's function with the Dataset. A worker does that if there is one, so that this process opens no file that the
+        workers of the script's last lines would inherit."""
+        return next(self._workers.answer([functools.partial(_examine, function)])) if self._workers else function(self._source.data)
+
+    def stop_workers(self) -> None:
+        self._workers = None
 
     def seed_own_generators(self) -> None:
         """From now on, the Dataset's own generators are seeded for each example too. Only the checks need that."""
-        self._source.generators = generators.find(self._source.data)
+        self._source.seeds_own_generators = True
 
     def seed_all_alike(self) -> None:
         """From now on, load gives each example the same random numbers, whatever its index."""
@@ -77,7 +86,7 @@ class Examples:
         parts = _divide(mine, -(-len(mine) // (size or len(mine) or 1)))
 
         failures: dict[int, str] = {}
-        for batch in (self._source[part, seed] for part in parts) if self._loader is None else self._load_by_workers(parts, seed):
+        for batch in self._load_by_workers(self._workers, parts, seed) if self._workers else (self._source[part, seed] for part in parts):
             failures.update(batch.failures)
             if batch.indices:
                 yield batch._replace(data=self._prepare(batch.data))
@@ -87,16 +96,16 @@ class Examples:
         if failures and len(self.unreadable) > max(len(self) // 2, 1):
             raise SystemExit(f"most of the {len(self)} examples cannot be read, such as this one: {next(iter(failures.values()))}")
 
-    def _load_by_workers(self, parts: list[list[int]], seed: int) -> Iterator[Batch]:
+    def _load_by_workers(self, workers: Workers, parts: list[list[int]], seed: int) -> Iterator[Batch]:
         """A round often has only one batch, so all workers load a piece of each. collate may pad or mix, and gets the whole batch here."""
-        pieces = [_divide(part, min(self._loader.num_workers, len(part))) for part in parts]
-        self._requests[:] = [(piece, seed) for of_part in pieces for piece in of_part]
-        parcels = iter(self._loader)
+        pieces = [_divide(part, min(workers.count, len(part))) for part in parts]
+        seeding = self._source.seeds_by_index, self._source.seeds_own_generators
+        answers = workers.answer([functools.partial(_read_piece, piece, seed, seeding) for of_part in pieces for piece in of_part])
 
         for part, of_part in zip(parts, pieces):
             items, failures = dict[int, Any](), dict[int, str]()
-            for piece, parcel in zip(of_part, parcels):
-                found, failed, states = parcel.open() if parcel else (*self._source.read(piece, seed), _generator_states())
+            for piece, answer in zip(of_part, answers):
+                found, failed, states = answer or _read_piece(piece, seed, seeding, self._source)
                 items.update(found)
                 failures.update(failed)
 
@@ -143,18 +152,14 @@ def _restore_generators(python: Any, numpy: Any, pytorch: torch.Tensor) -> None:
     torch.set_rng_state(pytorch.clone())  # it misreads a view
 
 
-class _Pieces(torch.utils.data.Dataset):
-    """Maps a request to its examples, in a worker process."""
+def _read_piece(indices: list[int], seed: int, seeding: tuple[bool, bool], source: "_Source") -> tuple[Any, Any, Any]:
+    """What read returns, and the generators' states afterwards. A worker's source is a copy from before the checks chose the seeding."""
+    source.seeds_by_index, source.seeds_own_generators = seeding
+    return *source.read(indices, seed), _generator_states()
 
-    def __init__(self, source: "_Source") -> None:
-        self._source = source
 
-    def __getitem__(self, request: tuple[list[int], int]) -> Optional[Parcel]:
-        items, failures = self._source.read(*request)
-        try:
-            return Parcel.of((items, failures, _generator_states()))
-        except Exception:  # such as an open file, which only collate reads; the program then loads these examples itself
-            return None
+def _examine(function: Callable[[Any], Result], source: "_Source") -> Result:
+    return function(source.data)
 
 
 class _Source:
@@ -162,7 +167,11 @@ class _Source:
 
     def __init__(self, data: Any, collate: Any) -> None:
         self.data, self._collate, self.seeds_by_index = data, collate, True
-        self.generators: list[Any] = []
+        self.seeds_own_generators = False
+
+    @functools.cached_property
+    def _generators(self) -> list[Any]:
+        return generators.find(self.data)
 
     def __getitem__(self, request: tuple[list[int], int]) -> Batch:
         return self.collate(request[0], *self.read(*request))
@@ -195,7 +204,7 @@ class _Source:
         torch.default_generator.manual_seed(int.from_bytes(digest[64:72], "little"))
         if torch.cuda.is_initialized():  # never in a worker
             torch.cuda.manual_seed(int.from_bytes(digest[64:72], "little"))
-        for number, generator in enumerate(self.generators):
+        for number, generator in enumerate(self._generators if self.seeds_own_generators else ()):
             generators.seed(generator, int.from_bytes(digest[72:], "little") ^ number)
 
         data = self.data.dataset if isinstance(self.data, torch.utils.data.Subset) else self.data

@@ -52,8 +52,15 @@ class Setup:
         """Leaves the model as the script's last lines expect it."""
         assert self.loop
         self.progress.release()
+        self.learner.learn.stop_workers()
+        self.learner.test.stop_workers()
         self.loop.hand_back()
         self.model.eval()
+
+    @property
+    def given(self) -> Examples:
+        """The examples of the argument data. A validation that has no others tests on them."""
+        return self.learner.test if self.study.validate and not len(self.learner.learn) else self.learner.learn
 
     def examples(self, data: Any, patients: Optional[list[int]] = None, loader: Any = None) -> Examples:
         """loader is the script's DataLoader of these data, if it has one."""
@@ -61,6 +68,7 @@ class Setup:
             data, self.device, precision.number_type(self.model, corrections.EXACT_BATCH),
             collate=self.arguments.collate or getattr(loader, "collate_fn", None),
             workers=self.arguments.workers or getattr(loader, "num_workers", 0),
+            prepare_worker=getattr(loader, "worker_init_fn", None),
             max_batch=getattr(loader, "batch_size", None),
             patients=patients,
             hooks=BatchHooks.of(self.model, self.study))

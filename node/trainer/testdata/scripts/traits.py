@@ -122,6 +122,37 @@ def sampled(x, y):
 """)
 
 
+# Each worker opens the file of row numbers at its first read. One that shared a position would pair an input with another target.
+RECORDS = """\
+import tempfile, time
+rows = tempfile.NamedTemporaryFile(buffering=0)
+rows.write(b"".join(row.to_bytes(2, "little") for row in range(len(x))))
+class Records(torch.utils.data.Dataset):
+    file = None
+    def __len__(self):
+        return len(x)
+    def __getitem__(self, index):
+        self.file = self.file or open(rows.name, "rb", buffering=0)
+        self.file.seek(2 * index)
+        time.sleep(1e-4)
+        return x[int.from_bytes(self.file.read(2), "little")], y[index]
+return DataLoader(Records(), len(x), num_workers=2, multiprocessing_context="fork")"""
+
+DRAWN_CLASS = """
+def drawn(x, y):
+    event, plain = column("event"), batches(x, y)
+    plain = DataLoader(TensorDataset(*plain)) if isinstance(plain, tuple) else plain
+    places = torch.tensor(getattr(plain.dataset, "indices", range(len(x)))).argsort()
+    members = [places[event == label].tolist() for label in event.unique()]
+    class Balanced(torch.utils.data.Dataset):
+        def __len__(self):
+            return len(x)
+        def __getitem__(self, index):
+            among = members[torch.randint(len(members), ())]
+            return plain.dataset[among[index % len(among)]]
+    return DataLoader(Balanced(), len(x), collate_fn=plain.collate_fn, num_workers=plain.num_workers)
+"""
+
 OWN_COUNTS = 'column("event").bincount(minlength=2).clamp(min=1)'
 EMA = "with torch.no_grad():\n    for a, b in zip({0}.parameters(), {1}.parameters()) if model.training else ():\n        a.lerp_(b, 0.3)"
 
@@ -333,9 +364,11 @@ SLOTS: dict[str, dict[str, dict[str, Any]]] = {
         "collate_fn": dict(batches="return DataLoader(list(zip(y, x)), len(x), collate_fn=lambda items: [torch.stack(c) for c in zip(*items)][::-1])"),
         "dicts": dict(batches="return DataLoader([dict(x=a, y=b, name='case') for a, b in zip(x, y)], len(x))", needs_step=True,
                       unpack="x, y = batch['x'], batch['y']"),
-        "workers": dict(batches="return DataLoader(TensorDataset(x, y), len(x), num_workers=1)")},
+        "workers": dict(batches="return DataLoader(TensorDataset(x, y), len(x), num_workers=1)"),
+        "open file": dict(batches=RECORDS)},
     "sampler": {
         "no sampler": dict(sampler="", loader="batches"),
+        "drawn class": dict(loader="drawn", sampler=DRAWN_CLASS, cause="by their class", remedy={POOLED_COUNTS: ["pooled sampler"]}),
         "fixed sampler": sampler("1.0 + 2 * event"),
         "own sampler": sampler(f"(1 / {OWN_COUNTS})[event]", cause="inverses of|gives one class", remedy={POOLED_COUNTS: ["pooled sampler"]}),
         "pooled sampler": sampler("(lambda counts: 1.0 + round(counts[0] / counts[1]) * event)(consilium.counts(event, 2))",
