@@ -324,11 +324,6 @@ func (h *Hospital) Sign(domain string, message []byte) []byte {
 	return h.identity.Sign(domain, message)
 }
 
-// AddNoise adds this hospital's share of the differential privacy noise to its part of a sum: see identity.Identity.AddNoise.
-func (h *Hospital) AddNoise(study protocol.Hash, state []byte, part protocol.Vector) error {
-	return h.identity.AddNoise(study, state, part)
-}
-
 // DrawNoise is like AddNoise, and also returns an identifier of the noise: see identity.Identity.DrawNoise.
 func (h *Hospital) DrawNoise(study protocol.Hash, state []byte, part protocol.Vector) (name string, err error) {
 	return h.identity.DrawNoise(study, state, part)

@@ -21,7 +21,6 @@ import (
 	"consilium/node/rounds"
 	"consilium/node/trainer/trainertest"
 	"consilium/protocol"
-	"consilium/testnet/reference"
 	"consilium/testnet/sweep"
 )
 
@@ -132,25 +131,25 @@ type transcript struct {
 }
 
 type recordingWork struct {
-	rounds.Work
+	rounds.StudyWork
 	record *transcript
 }
 
-func (r *transcript) Work(p protocol.Party) rounds.Work {
+func (r *transcript) Work(p protocol.Party) rounds.StudyWork {
 	if p == 0 {
 		return recordingWork{r.Learner.Work(0), r}
 	}
 	return r.Learner.Work(p)
 }
 
-func (w recordingWork) ApplyOver(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
+func (w recordingWork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
 	if sum != nil {
 		w.record.smallest = min(w.record.smallest, len(included))
 	}
 	if step, _, _ := w.Next(state); step.Name == model.StepTrain {
 		w.record.training = append(w.record.training, openedSum{state, slices.Clone(sum), included})
 	}
-	return reference.ApplyOver(w.Work, state, sum, included)
+	return w.StudyWork.Apply(state, sum, included)
 }
 
 // sweepRunner is sweep.Simulate or sweep.RunNodes.
@@ -197,16 +196,7 @@ func (r *transcript) sum(i int) []float64 { return r.scaled(r.training[i].sum, i
 
 // secret returns the absentee's update in training round i, without noise.
 func (r *transcript) secret(t *testing.T, i int) []float64 {
-	type sampler interface {
-		UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error)
-	}
-	work := r.Learner.Work(absentee)
-	compute := work.Update
-	if w, samples := work.(sampler); samples && strings.Contains(r.kind.keys, isPrivate) {
-		compute = func(state []byte) (protocol.Vector, error) { return w.UpdateSampled(state, [32]byte{byte(i)}) }
-	}
-
-	update, err := compute(r.training[i].state)
+	update, err := r.Learner.Work(absentee).Update(r.training[i].state, rounds.Draw{Seed: [32]byte{byte(i)}})
 	require.NoError(t, err)
 	return r.scaled(update, i)
 }

@@ -62,7 +62,7 @@ func fromSums(t *testing.T, r *AskReport) []analysis.Answer {
 	state, err := work.Start()
 	for _, sum := range r.sums {
 		require.NoError(t, err)
-		state, err = work.Apply(state, sum)
+		state, err = work.Apply(state, sum, nil)
 	}
 	require.NoError(t, err)
 	var known analysis.Known

@@ -39,7 +39,7 @@ func askInTheClear(t *testing.T, m Manifest) (answers []analysis.Answer, sums in
 
 		var sum protocol.Vector
 		for _, p := range protocol.AllOf(s.t.Parties).Parties() {
-			update, err := s.workload.work(p, nil).Update(state)
+			update, err := s.workload.work(p, nil).Update(state, rounds.Draw{})
 			require.NoError(t, err)
 			if sum == nil {
 				sum = make(protocol.Vector, len(update))
@@ -48,7 +48,7 @@ func askInTheClear(t *testing.T, m Manifest) (answers []analysis.Answer, sums in
 				sum[i] += value
 			}
 		}
-		state, err = work.Apply(state, sum)
+		state, err = work.Apply(state, sum, protocol.AllOf(s.t.Parties).Parties())
 		require.NoError(t, err)
 	}
 }

@@ -19,7 +19,7 @@ import (
 // embeds [aggregation], supplies work and lastRound, and overrides whatever else differs.
 type workload interface {
 	// work returns a hospital's part in each round. logger is nil when the verifier recomputes that part.
-	work(p protocol.Party, logger *slog.Logger) rounds.Work
+	work(p protocol.Party, logger *slog.Logger) rounds.StudyWork
 	// job returns what a node in this process runs, each time it starts.
 	job(ctx context.Context, place job.Place) (*job.Job, error)
 	// lastRound returns the highest number that the last round can have.
@@ -168,7 +168,7 @@ func (a aggregation) verify(n *network) (*verdict, error) {
 // taskTraining trains the model of a task by secure aggregation of its updates.
 type taskTraining struct{ aggregation }
 
-func (t taskTraining) work(p protocol.Party, _ *slog.Logger) rounds.Work {
+func (t taskTraining) work(p protocol.Party, _ *slog.Logger) rounds.StudyWork {
 	split := t.splits[p-1]
 	return rounds.Training{Program: t.program, Train: split.Train, Test: split.Test}
 }

@@ -22,9 +22,9 @@ type counting struct {
 	observed int
 }
 
-func (*counting) work(p protocol.Party, _ *slog.Logger) rounds.Work { return countingWork(p) }
-func (*counting) lastRound() uint64                                 { return 2 }
-func (c *counting) observe(protocol.Party, *rounds.RoundReport)     { c.observed++ }
+func (*counting) work(p protocol.Party, _ *slog.Logger) rounds.StudyWork { return countingWork(p) }
+func (*counting) lastRound() uint64                                      { return 2 }
+func (c *counting) observe(protocol.Party, *rounds.RoundReport)          { c.observed++ }
 
 func (c *counting) job(_ context.Context, place job.Place) (*job.Job, error) {
 	return job.With(place, c.study, countingWork(place.Self)), nil
@@ -33,14 +33,16 @@ func (c *counting) job(_ context.Context, place job.Place) (*job.Job, error) {
 // countingWork appends each sum to its state.
 type countingWork int64
 
-func (countingWork) Start() ([]byte, error)                   { return []byte{0}, nil }
-func (w countingWork) Update([]byte) (protocol.Vector, error) { return protocol.Vector{int64(w)}, nil }
+func (countingWork) Start() ([]byte, error) { return []byte{0}, nil }
+func (w countingWork) Update([]byte, rounds.Draw) (protocol.Vector, error) {
+	return protocol.Vector{int64(w)}, nil
+}
 
 func (countingWork) Next(state []byte) (rounds.Step, bool, error) {
 	return rounds.Step{Name: "count", Length: 1, Limit: 100}, len(state) <= 3, nil
 }
 
-func (countingWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+func (countingWork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
 	return append(slices.Clone(state), byte(sum[0])), nil
 }
 

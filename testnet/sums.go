@@ -59,10 +59,12 @@ type givenWorks struct {
 	works []rounds.Work
 }
 
-func (g givenWorks) work(p protocol.Party, _ *slog.Logger) rounds.Work { return g.works[p-1] }
+func (g givenWorks) work(p protocol.Party, _ *slog.Logger) rounds.StudyWork {
+	return rounds.Adapt(g.works[p-1])
+}
 
 func (g givenWorks) job(_ context.Context, place job.Place) (*job.Job, error) {
-	return job.With(place, g.study, g.works[place.Self-1]), nil
+	return job.With(place, g.study, g.work(place.Self, nil)), nil
 }
 
 func (g givenWorks) lastRound() uint64 { return uint64(g.study.Rounds) }

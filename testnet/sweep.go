@@ -278,7 +278,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 
 	switch w := s.workload.(type) {
 	case *questions:
-		learner := sweep.NewQuestions(convert(s.jobs, func(j *job.Job) rounds.Work { return j.Work }))
+		learner := sweep.NewQuestions(convert(s.jobs, func(j *job.Job) rounds.StudyWork { return j.Work }))
 		learner.LiftsRules = s.liftsRules
 		f.Learner = learner
 		if w.Questions.IsAdaptive() {

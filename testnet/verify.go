@@ -175,7 +175,7 @@ func (r *roundRecord) difference(plain protocol.Vector) (largest int64) {
 
 // plain returns the study's computation in the clear.
 func (s *scenario) plain() reference.Plain {
-	work := func(p protocol.Party) rounds.Work { return s.workload.work(p, nil) }
+	work := func(p protocol.Party) rounds.StudyWork { return s.workload.work(p, nil) }
 	return reference.Plain{Study: s.study, Names: s.names(), Identities: s.identities, Work: work,
 		Sums: convert(s.jobs, func(j *job.Job) *rounds.Sums { return j.Sums }), Floor: max(s.t.SmallestSet(), s.study.MinMembers(s.t))}
 }

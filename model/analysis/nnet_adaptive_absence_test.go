@@ -110,7 +110,7 @@ func TestTheCheckLeavesOutPatientsAndNotRows(t *testing.T) {
 		t.Errorf("the calibration slope is %.2f, want about 1", slope)
 	}
 
-	f, err := n.training.Adaptive.Load(n.state(known))
+	f, err := n.questions[0].network().Adaptive.Load(n.state(known))
 	require.NoError(t, err)
 	if !(math.Abs(f.Patients()-1000) <= 30) {
 		t.Errorf("it has counted %v, want about 1,000 patients", f.Patients())

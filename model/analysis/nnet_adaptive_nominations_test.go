@@ -168,7 +168,7 @@ func surveyedColumns(t *testing.T, n *PrivateNetwork, tables []*table.Table, see
 	for round := range 3 {
 		sum := make([]int64, n.Next(known))
 		for h, rows := range tables {
-			words := n.Add(known, rows, [32]byte{})
+			words := n.Add(known, rows, [32]byte{}, 0)
 			if n.NeedsNoise(known) {
 				privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, seed, round, h)))
 			}
@@ -178,11 +178,11 @@ func surveyedColumns(t *testing.T, n *PrivateNetwork, tables []*table.Table, see
 		}
 
 		var err error
-		known, err = n.Take(known, sum)
+		known, err = n.Take(known, sum, 0)
 		require.NoError(t, err)
 	}
 
-	f, err := n.training.Adaptive.Load(n.state(known))
+	f, err := n.questions[0].network().Adaptive.Load(n.state(known))
 	require.NoError(t, err)
 	for _, c := range f.Network().Columns {
 		names = append(names, c.Name)
@@ -245,10 +245,10 @@ func TestAModelKeepsItsCommonestFeatures(t *testing.T) {
 	known := Known{}
 	for range 3 {
 		var err error
-		known, err = n.Take(known, n.Add(known, rows, [32]byte{}))
+		known, err = n.Take(known, n.Add(known, rows, [32]byte{}, 0), 0)
 		require.NoError(t, err)
 	}
-	f, err := n.training.Adaptive.Load(n.state(known))
+	f, err := n.questions[0].network().Adaptive.Load(n.state(known))
 	require.NoError(t, err)
 	if columns := f.Network().Columns; len(columns) != 200 || columns[199].Name != "x199yes" {
 		t.Errorf("%d features, want the 200 that half of the patients have", len(columns))
@@ -280,7 +280,7 @@ func TestNominationsCostNoMoreThanTheirShare(t *testing.T) {
 		return distuv.UnitNormal.Quantile(passed / draws)
 	}
 
-	allowed := math.Sqrt(2 * privacy.Rho(3, 1e-5) * n.training.Adaptive.Share(2))
+	allowed := math.Sqrt(2 * privacy.Rho(3, 1e-5) * n.questions[0].network().Adaptive.Share(2))
 	for _, c := range []struct {
 		line            string
 		patients, texts int
@@ -312,12 +312,12 @@ func TestTheSumCarriesTheListThatWasShown(t *testing.T) {
 		t.Fatalf("it shows %q, want a full slot that depends on the secret", shown)
 	}
 
-	known, err := n.Take(Known{}, n.Add(Known{}, rows, [32]byte{}))
+	known, err := n.Take(Known{}, n.Add(Known{}, rows, [32]byte{}, 0), 0)
 	require.NoError(t, err)
 	for attempt := range byte(2) {
-		after, err := n.Take(known, n.For(3, sha256.Sum256([]byte("1"))).Add(known, rows, [32]byte{attempt}))
+		after, err := n.Take(known, n.For(3, sha256.Sum256([]byte("1"))).Add(known, rows, [32]byte{attempt}, 0), 0)
 		require.NoError(t, err)
-		f, err := n.training.Adaptive.Load(n.state(after))
+		f, err := n.questions[0].network().Adaptive.Load(n.state(after))
 		require.NoError(t, err)
 		if got := f.Inputs[0].Levels[2:]; !slices.Equal(got, shown) || n.NeedsNoise(known) || !n.NeedsNoise(after) {
 			t.Errorf("attempt %d adds %q, want %q in the only sum without further noise", attempt, got, shown)
@@ -328,7 +328,7 @@ func TestTheSumCarriesTheListThatWasShown(t *testing.T) {
 func TestAPeersNominationsStayLevels(t *testing.T) {
 	n := privateNetwork(t, staged, stagedCall, 3, 4)
 	rows := stagedTables(t, func(*rand.Rand, int) (string, float64) { return "I,no,120", 0 })[0]
-	known, err := n.Take(Known{}, n.Add(Known{}, rows, [32]byte{}))
+	known, err := n.Take(Known{}, n.Add(Known{}, rows, [32]byte{}, 0), 0)
 	require.NoError(t, err)
 
 	harmless := []string{"<script>", `=HYPERLINK("x")`, "$(rm) 'a\"", "2"}
@@ -341,15 +341,15 @@ func TestAPeersNominationsStayLevels(t *testing.T) {
 	}
 	slot = append(slot, make([]byte, 512-len(slot))...)
 
-	sum := n.Add(known, rows, [32]byte{})
+	sum := n.Add(known, rows, [32]byte{}, 0)
 	for i := range len(sum) - 1 {
 		if sum[1+i] = math.MinInt64 + int64(i); i < 128 { // the other slots overflow
 			sum[1+i] = int64(binary.BigEndian.Uint32(slot[4*i:]))
 		}
 	}
-	after, err := n.Take(known, sum)
+	after, err := n.Take(known, sum, 0)
 	require.NoError(t, err)
-	f, err := n.training.Adaptive.Load(n.state(after))
+	f, err := n.questions[0].network().Adaptive.Load(n.state(after))
 	require.NoError(t, err)
 	if got := f.Inputs[0].Levels[2:]; !slices.Equal(got, harmless) || len(f.Inputs[1].Levels) != 2 || f.Inputs[2].Levels != nil {
 		t.Errorf("the added levels are %q, want %q and no others", got, harmless)

@@ -255,7 +255,7 @@ func TestANegativeSurvivalTimeEntersNoPrivateSum(t *testing.T) {
 	rows := followedTables(1, 40, 1)[0]
 	for days, counts := range map[float64]bool{-9: false, 0: true} {
 		more := withPatient(rows, 1<<60, 1, map[string]float64{"days": days, "died": 1})
-		if isSame := slices.Equal(n.Add(Known{}, more, [32]byte{}), n.Add(Known{}, rows, [32]byte{})); isSame == counts {
+		if isSame := slices.Equal(n.Add(Known{}, more, [32]byte{}, 0), n.Add(Known{}, rows, [32]byte{}, 0)); isSame == counts {
 			t.Errorf("a patient with %v days is counted: %v, want %v", days, !isSame, counts)
 		}
 	}
@@ -286,7 +286,7 @@ func TestSameBitsOfAPrivateSurvivalModel(t *testing.T) {
 
 	total := 0.0
 	for number := range 100 {
-		total += n.training.Adaptive.Share(number)
+		total += n.questions[0].network().Adaptive.Share(number)
 	}
 	if sums := n.questions.Rounds(); sums != 35 || !(math.Abs(total-1) <= 1e-12) {
 		t.Errorf("%d sums have %v of the charge, want 35 with all of it", sums, total)

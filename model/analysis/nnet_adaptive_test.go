@@ -206,17 +206,17 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 
 			if !n.NeedsNoise(known) { // see TestNominationsCostNoMoreThanTheirShare
 				largest[number] = 1
-				if words := n.Add(known, absurdNeighbour(random, own), [32]byte{}); number != 2 || slices.Max(words[1:]) != 0 || slices.Min(words) < 0 {
+				if words := n.Add(known, absurdNeighbour(random, own), [32]byte{}, 0); number != 2 || slices.Max(words[1:]) != 0 || slices.Min(words) < 0 {
 					t.Fatalf("%s: sum %d has no noise, and more than nominations", call, number)
 				}
 				return
 			}
 
-			longest := 1 + n.training.Adaptive.MaxLength(number)
+			longest := 1 + n.questions[0].network().Adaptive.MaxLength(number)
 			surplus := random.IntN(2)
 			sample := sha256.Sum256(fmt.Append(nil, random.Uint64()))
-			words := n.AddWithSurplus(known, own, sample, surplus)
-			moved := n.AddWithSurplus(known, absurdNeighbour(random, own), sample, surplus)
+			words := n.Add(known, own, sample, surplus)
+			moved := n.Add(known, absurdNeighbour(random, own), sample, surplus)
 			if len(words) != length || len(moved) != length || length > longest {
 				t.Fatalf("%s, sum %d: %d and %d words, want %d and at most %d", call, number, len(words), len(moved), length, longest)
 			}
@@ -228,7 +228,7 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 					t.Fatalf("%s, sum %d: the word %d leaves no room for noise below %d", call, number, word, limit)
 				}
 			}
-			allowed := n.training.Adaptive.Share(number) * privacy.Rho(epsilon, 1e-5)
+			allowed := n.questions[0].network().Adaptive.Share(number) * privacy.Rho(epsilon, 1e-5)
 			if !(cost <= allowed) {
 				t.Fatalf("%s, sum %d: one patient costs %v, want at most %v", call, number, cost, allowed)
 			}
@@ -236,7 +236,7 @@ func TestAdaptiveSumsStayWithinTheirShares(t *testing.T) {
 				number -= step - 1
 			}
 			largest[number] = max(largest[number], cost/allowed)
-			_, _ = n.Take(known, moved) // it must not panic
+			_, _ = n.Take(known, moved, 0) // it must not panic
 		}
 
 		previous := 0
@@ -279,8 +279,8 @@ func TestAdaptiveSharesAddUpToTheCharge(t *testing.T) {
 		n := privateNetwork(t, rangeless, adaptiveCalls[i], 3, 4)
 		total, preparing := 0.0, 0
 		for number := -10; number < 1000; number++ {
-			total += n.training.Adaptive.Share(number)
-			if n.training.Adaptive.Prepares(number) {
+			total += n.questions[0].network().Adaptive.Share(number)
+			if n.questions[0].network().Adaptive.Prepares(number) {
 				preparing++
 			}
 		}
@@ -321,7 +321,7 @@ died = { levels = ["no", "yes"] }`))
 
 		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 5, hidden = 8)", 8, 4)
 		trainWithNoise(t, n, slices.Repeat([]*table.Table{without}, 4), 1, func(known Known, _ [32]byte) {
-			f, err := n.training.Adaptive.Load(n.state(known))
+			f, err := n.questions[0].network().Adaptive.Load(n.state(known))
 			require.NoError(t, err)
 			if f.Nominates() {
 				return

@@ -49,7 +49,7 @@ func trainWithAbsences(t testing.TB, n *PrivateNetwork, tables []*table.Table, s
 				before(known, sample)
 			}
 
-			words := n.For(1+h, sha256.Sum256(fmt.Append(nil, "secret", seed, h))).Add(known, rows, sample)
+			words := n.For(1+h, sha256.Sum256(fmt.Append(nil, "secret", seed, h))).Add(known, rows, sample, 0)
 			if needsNoise {
 				privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, "noise", seed, round, h)))
 			}
@@ -59,7 +59,7 @@ func trainWithAbsences(t testing.TB, n *PrivateNetwork, tables []*table.Table, s
 		}
 
 		var err error
-		known, err = n.Take(known, sum)
+		known, err = n.Take(known, sum, 0)
 		require.NoError(t, err)
 	}
 	return known
@@ -124,7 +124,7 @@ func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 		largest := 0.0
 		onTest := make([]float64, len(neighbours))
 		trainWithNoise(t, n, tables, 1, func(known Known, seed [32]byte) {
-			words := n.Add(known, tables[0], seed)
+			words := n.Add(known, tables[0], seed, 0)
 			trains := n.questions.TrainingRound(known) > 0
 
 			// The first word is public. The last ones are those of training patients, and the others those of test patients.
@@ -140,7 +140,7 @@ func TestOnePatientMovesEverySumByAtMostItsCharge(t *testing.T) {
 			}
 
 			for i, other := range neighbours {
-				moved := n.Add(known, other.rows, seed)
+				moved := n.Add(known, other.rows, seed, 0)
 				train := cost(words[from:], moved[from:])
 				test := cost(words[1:from], moved[1:from])
 				onBothSides := other.tested && train > 0 || !other.tested && test > 0
@@ -285,4 +285,20 @@ func TestWhatAPrivateNetworkRefuses(t *testing.T) {
 	if network.Next(Known{}) != 0 {
 		t.Error("a private network has an exact sum")
 	}
+}
+
+// Next returns the length of the coming sum, which is 0 at the end and for a state that is refused.
+func (n *PrivateNetwork) Next(known Known) int {
+	sum, _ := n.NextSum(known)
+	return sum.Length
+}
+
+func (n *PrivateNetwork) NeedsNoise(known Known) bool {
+	sum, _ := n.NextSum(known)
+	return !sum.HasOwnNoise
+}
+
+func (n *PrivateNetwork) PrivateStep(known Known) (number, lastSet int, err error) {
+	sum, err := n.NextSum(known)
+	return sum.Number, sum.LastSet, err
 }

@@ -19,15 +19,22 @@ func TestAPrivateNetworkScalesItsWordsToTheSurplus(t *testing.T) {
 	require.NoError(t, err)
 	_, limit := n.Size()
 
+	// A presence word without a level is that of no member.
+	levelless := make([]int64, n.Next(Known{}))
+	levelless[0] = int64(len(tables)) * (2*privacy.Most*int64(len(tables)) + 2)
+	if _, err := n.Take(Known{}, levelless, 0); err == nil {
+		t.Error("a sum that does not state its surplus is taken")
+	}
+
 	take := func(known Known, surplus int) (last []int64, next Known) {
 		sum := make([]int64, n.Next(known))
 		for h, rows := range tables {
-			last = n.AddWithSurplus(known, rows, [32]byte{byte(h)}, surplus)
+			last = n.Add(known, rows, [32]byte{byte(h)}, surplus)
 			for i, word := range last {
 				sum[i] += word
 			}
 		}
-		next, err := n.Take(known, sum)
+		next, err := n.Take(known, sum, 0)
 		require.NoError(t, err)
 		return last, next
 	}

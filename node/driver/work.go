@@ -46,6 +46,10 @@ type Terms struct {
 	// Skippable marks a charged step that Work.Apply passes over if it gets nil: see skipOpenedStep.
 	Skippable bool
 
+	// Noise and Cost are for the Work and the Guard, which get them back with each Attempt.
+	Noise Noise
+	Cost  float64 // the ρ of this sum alone; 0 if the study is charged as a whole
+
 	Purpose Purpose // only for people
 
 	Wraps bool // values are words of 32 bits, and are summed modulo 2³²; see protocol.Description
@@ -60,6 +64,16 @@ type Terms struct {
 	Exact        bool // the sum needs all contributors
 	Voluntary    bool // a contributor that is missing from the sum does not count as absent
 }
+
+// Noise says from what a hospital derives the noise of a noisy sum, besides its key, the state and the update.
+type Noise int
+
+const (
+	NoiseOfStudy Noise = iota // from the study
+	NoiseOfTable              // from the table too; the sum is charged under the name of its noise
+	NoiseOfRound              // from the table, the round and its surplus too, as is the seed of the sum's batch
+	NoNoise                   // the update has its own, or the others' noise is sized to do without this hospital's
+)
 
 // IsOptional reports whether the study continues without this sum if the round ends without one.
 func (s Step) IsOptional() bool { return s.Contributors != protocol.Set{} }

@@ -15,6 +15,6 @@
 //
 //  1. [New] calls the kind's read, which takes a snapshot of the table and selects the study's patients (kinds.go).
 //  2. applyDisclosureRules (job.go) checks them against the hospital's rules and against earlier aggregates.
-//  3. [Job.Run] records the start, wraps the patients in a rounds.Work, and hands it to package rounds (run_sums.go).
+//  3. [Job.Run] records the start, wraps the patients in a rounds.StudyWork, and hands it to package rounds (run_sums.go).
 //  4. The kind's write turns the final state into the files of the results.
 package job

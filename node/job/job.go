@@ -68,9 +68,9 @@ type Job struct {
 	// OutOfRange has sentences on the values outside the study's ranges, which Missing does not count. They stay in this hospital.
 	OutOfRange []string
 
-	Work   rounds.Work    // nil for a program, before it runs
-	Sums   *rounds.Sums   // what the hospital remembers of earlier sums over its table; nil for generated rows
-	Policy *policy.Policy // this hospital's disclosure rules; nil where none apply
+	Work   rounds.StudyWork // nil for a program, before it runs
+	Sums   *rounds.Sums     // what the hospital remembers of earlier sums over its table; nil for generated rows
+	Policy *policy.Policy   // this hospital's disclosure rules; nil where none apply
 
 	kind    kind
 	key     *scheme.PaillierKey
@@ -163,7 +163,7 @@ func (p Place) Refuse(study string, why error) error {
 }
 
 // With returns a job on a computation that no study describes, and that reads no table of the home. No disclosure rule applies.
-func With(p Place, s *study.Study, w rounds.Work) *Job {
+func With(p Place, s *study.Study, w rounds.StudyWork) *Job {
 	return &Job{Place: p, Study: s, Work: w, kind: kindOf(s)}
 }
 

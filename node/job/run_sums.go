@@ -23,7 +23,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	cfg := &rounds.Config{
 		Study:     r.Study,
 		Paillier:  r.key,
-		Work:      r.Work,
+		StudyWork: r.Work,
 		Serve:     r.Serve,
 		SitOut:    r.SitOut,
 		Sums:      r.Sums,
@@ -35,7 +35,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		cfg.AwaitAll = r.startWait()
 	}
 	// Only a study with a training program has no Work yet, since that is the running program.
-	if cfg.Work == nil {
+	if cfg.StudyWork == nil {
 		if err := r.markLastRun(); err != nil {
 			return nil, err
 		}
@@ -43,7 +43,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		if err != nil {
 			return nil, err
 		}
-		cfg.Work = work
+		cfg.StudyWork = work
 		if r.Record != nil { // a testnet has no record, and nobody to mend a fault
 			cfg.Outages = &r.outages
 		}
@@ -52,7 +52,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	o := &Outcome{}
 	last, early := r.kind.last(r.Job)
 	planned := r.trainingRounds()
-	program, isProgram := cfg.Work.(rounds.External)
+	program, isProgram := cfg.StudyWork.(rounds.External)
 	var ended *node.AbortedError
 	var tracker *training.Tracker // of a training that a person runs by hand
 
@@ -131,7 +131,7 @@ func (r *run) trainAlone(ctx context.Context, state []byte) error {
 // runRounds runs the study's rounds, and returns the last state.
 func (r *run) runRounds(ctx context.Context, cfg rounds.Config) ([]byte, error) {
 	// The limit must be in force before rounds.New loads a saved state.
-	setMemoryLimit(cfg.Work)
+	setMemoryLimit(cfg.StudyWork)
 	n, err := rounds.New(r.hospital, cfg)
 	if err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ import (
 
 // Allowed returns a *SetError if earlier sums leave no admissible set for the study's first sum (see [Sums]). Such a study is
 // refused early, since the others would wait for this hospital in vain. w is nil for a study with a training program.
-func (s *Sums) Allowed(w Work) error {
+func (s *Sums) Allowed(w StudyWork) error {
 	if s.study.Privacy != nil { // it has no first sum: see study.Study.ComputedAt
 		return nil
 	}

@@ -95,7 +95,7 @@ func TestCarriedGradientsSurviveARestartAndARestore(t *testing.T) {
 func TestOnlyANamedHospitalAddsToACarriedTotal(t *testing.T) {
 	state, err := analysis.Known{"0/carried total": {1}}.MarshalBinary()
 	require.NoError(t, err)
-	if _, err := (Questions{}).Update(state); err == nil || !strings.Contains(err.Error(), "Questions.Self") {
+	if _, err := (Questions{}).Update(state, Draw{}); err == nil || !strings.Contains(err.Error(), "Questions.Self") {
 		t.Errorf("got %v, want an error that names the missing field", err)
 	}
 }

@@ -22,6 +22,8 @@ type Config struct {
 	Paillier *scheme.PaillierKey
 	// Work computes this hospital's updates from its rows, which never leave it.
 	Work Work
+	// StudyWork takes the place of Work in the studies of hospital-node.
+	StudyWork StudyWork
 	// Linger is how long to keep serving slower hospitals after the last round. The default is 10 seconds.
 	Linger time.Duration
 	// AwaitAll is how long the first round waits for all members to have started the study, before a quorum begins it.
@@ -53,6 +55,8 @@ type Config struct {
 	Outages *health.OutageWait
 	// Hooks let a testnet inject faults. They are zero in production.
 	Hooks Hooks
+
+	logsSums bool // as a program's study does, whose Apply is pure and can be replayed
 }
 
 // Hooks are the points at which a testnet injects faults into a study.
@@ -92,14 +96,13 @@ type RoundReport = driver.RoundReport
 // study, including the hospital that was offline. The exception is a study of a task, where each knows only what it has witnessed.
 type Absence = driver.Absence
 
-// programStepSuffix ends the name of each step of a program. It is part of the descriptions in stored round logs, which a study could not
+// programStepSuffix ends the name of each step of a program. It is part of the descriptions in stored round p.logsSums || s.Kind() == study.Program, which a study could not
 // resume under another one.
 const programStepSuffix = "/4"
 
 // description returns what the driver has to know about the study, in a federation with these thresholds.
 func (p *part) description(t protocol.Thresholds) driver.Description {
 	s := p.Study
-	_, logs := p.Work.(sumLogger)
 	d := driver.Description{
 		Name:        s.Name,
 		Hash:        s.Hash(),
@@ -114,7 +117,7 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 		Thresholds:  s.RoundThresholds,
 		Tick:        s.TickLength(),
 		Deadlines:   s.RoundDeadlines(),
-		LogsSums:    logs,
+		LogsSums:    p.logsSums || s.Kind() == study.Program,
 
 		TrainingStep: model.StepTrain, // no sum that answers a question has this name
 	}
@@ -139,12 +142,12 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 func (p *part) driverConfig() driver.Config {
 	cfg := driver.Config{
 		Paillier:  p.Paillier,
-		Work:      drivenWork{p},
+		Work:      p.driven(),
 		Linger:    p.Linger,
 		AwaitAll:  p.AwaitAll,
 		Serve:     p.Serve,
 		SitOut:    p.SitOut,
-		Replayer:  replayer(p.Work.Apply),
+		Replayer:  replayer(func(state []byte, sum protocol.Vector) ([]byte, error) { return p.StudyWork.Apply(state, sum, nil) }),
 		TakesPart: p.TakesPart,
 		Approved:  p.Approved,
 		Rejected:  p.Rejected,
@@ -159,7 +162,7 @@ func (p *part) driverConfig() driver.Config {
 	if p.Progress != nil {
 		cfg.Progress = func(report driver.Progress) { p.Progress(progressOf(report)) }
 	}
-	if program, trains := p.Work.(External); trains {
+	if program, trains := p.StudyWork.(External); trains {
 		cfg.Status = program.addToStatus
 	}
 	return cfg

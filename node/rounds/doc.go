@@ -12,8 +12,8 @@
 // The event loop, the network and the disk are in node/driver.
 //
 //   - node, config: the node, and how a study and its Work are presented to the driver.
-//   - work, vector, questions, external, private_network: the interface Work and its implementations.
+//   - work, vector, questions, external, private_network: the interfaces Work and StudyWork, and their implementations.
 //   - sums, sets, allowed, set_error: the guard against differencing. limits: the disclosure rules.
-//   - noise*: differential privacy, and its budget.
+//   - noise: differential privacy, and its budget.
 //   - reached, evidence: reading a study's saved state, and verifying proofs of misbehaviour.
 package rounds

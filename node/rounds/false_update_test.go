@@ -198,9 +198,11 @@ func TestLateHospitalLearnsOfTheEnd(t *testing.T) {
 }
 
 // useless is work that can do nothing with its sum, though nobody was false.
-type useless struct{ Work }
+type useless struct{ StudyWork }
 
-func (useless) Apply([]byte, protocol.Vector) ([]byte, error) { return nil, model.ErrNoRows }
+func (useless) Apply([]byte, protocol.Vector, []protocol.Party) ([]byte, error) {
+	return nil, model.ErrNoRows
+}
 
 // A sum that honest hospitals come to and that is of no use ends the study, too, by
 // its own reason.

@@ -26,7 +26,7 @@ type federation struct {
 	*nodetest.Federation
 	t     testing.TB
 	study *study.Study
-	work  []Work
+	work  []StudyWork
 	wait  time.Duration // for all to finish; 0: a minute
 	opens sync.Mutex    // a simulated network takes one new host at a time
 }
@@ -76,13 +76,13 @@ func virtually(t *testing.T, n int, s study.Study, test func(t *testing.T, f *fe
 	})
 }
 
-func trainings(t testing.TB, s *study.Study, thresholds protocol.Thresholds) []Work {
+func trainings(t testing.TB, s *study.Study, thresholds protocol.Thresholds) []StudyWork {
 	t.Helper()
 	program, err := s.Program(thresholds)
 	require.NoError(t, err)
 	hospitals, err := model.Generate(1, thresholds.Parties)
 	require.NoError(t, err)
-	var all []Work
+	var all []StudyWork
 	for _, h := range hospitals {
 		train, test, err := h.Data.Split(*s.TestFraction, 1)
 		require.NoError(t, err)
@@ -99,9 +99,9 @@ type setup struct {
 
 func (f *federation) config(i int) setup {
 	return setup{f.Options(i), Config{
-		Study:  f.study,
-		Work:   f.work[i],
-		Linger: 20 * time.Second,
+		Study:     f.study,
+		StudyWork: f.work[i],
+		Linger:    20 * time.Second,
 	}} // shorter than runAll waits: somebody may have left unseen
 }
 

@@ -17,10 +17,10 @@ import (
 )
 
 // remembering is a training whose steps after the first depend on error memories.
-type remembering struct{ Work }
+type remembering struct{ StudyWork }
 
 func (w remembering) Next(state []byte) (Step, bool, error) {
-	step, more, err := w.Work.Next(state)
+	step, more, err := w.StudyWork.Next(state)
 	s, _ := model.UnmarshalState(state)
 	step.terms.Once = s.Round > 1
 	return step, more, err
@@ -92,7 +92,7 @@ func TestOnlyLowRankStepsWithAMemoryAreSummedOnce(t *testing.T) {
 			// a hospital's flag, and the examples
 			sum[len(sum)-1] = 1
 			sum[0] = 100
-			state, err = work.Apply(state, sum)
+			state, err = work.Apply(state, sum, nil)
 			require.NoError(t, err)
 		}
 	}

@@ -2,10 +2,10 @@ package rounds
 
 import (
 	"context"
+	"errors"
 
 	"consilium/node"
 	"consilium/node/driver"
-	"consilium/protocol"
 )
 
 // Node runs the rounds of one study at one hospital.
@@ -14,6 +14,13 @@ type Node struct{ driver *driver.Node }
 // New claims the hospital for a study, loads any saved state, and lets the other hospitals connect. The node is released by Close,
 // or when Run returns. An error is a *node.NotAdmittedError or a *SetError, or describes a fault in the study's files.
 func New(h *node.Hospital, cfg Config) (*Node, error) {
+	if (cfg.Work == nil) == (cfg.StudyWork == nil) {
+		return nil, errors.New("rounds: set Config.Work, and leave Config.StudyWork out")
+	}
+	if cfg.Work != nil {
+		cfg.StudyWork = Adapt(cfg.Work)
+	}
+
 	p := &part{Config: cfg, hospital: h}
 	n, err := driver.New(h, p.description(h.Roster.Thresholds()), p.driverConfig())
 	if err != nil {
@@ -41,38 +48,16 @@ type part struct {
 // dir returns the study's folder in the home.
 func (p *part) dir() string { return p.hospital.StudyDir(p.Study.Hash()) }
 
-// drivenWork presents a Work to the driver.
-type drivenWork struct{ *part }
+// drivenWork presents a hospital's work to the driver.
+type drivenWork struct{ Contributor }
 
-func (w drivenWork) Start() ([]byte, error) { return w.Work.Start() }
+func (p *part) driven() drivenWork {
+	return drivenWork{Contributor{StudyWork: p.StudyWork, Study: p.Study.Hash(), Key: p.hospital, Sums: p.Sums, pay: p.pay}}
+}
 
 func (w drivenWork) Next(state []byte) (driver.Step, bool, error) {
-	step, more, err := w.Work.Next(state)
+	step, more, err := w.StudyWork.Next(state)
 	return step.forDriver(), more, err
 }
 
-// Update adds the noise of a noisy step, so that no Work can forget it.
-func (w drivenWork) Update(a driver.Attempt) (protocol.Vector, error) {
-	if a.Step.Noisy {
-		return w.noisyUpdate(a.Round, a.State, a.Surplus)
-	}
-	return w.Work.Update(a.State)
-}
-
-// setApplier is a Work whose next state depends on the hospitals in a sum.
-type setApplier interface {
-	ApplyOver(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error)
-}
-
-func (w drivenWork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
-	if work, needsSet := w.Work.(setApplier); needsSet {
-		return work.ApplyOver(state, sum, included)
-	}
-	return w.Work.Apply(state, sum)
-}
-
-func (w drivenWork) Close() {
-	if work, closes := w.Work.(interface{ Close() }); closes {
-		work.Close()
-	}
-}
+func (w drivenWork) Close() { closeWork(w.StudyWork) }

@@ -91,7 +91,7 @@ func TestAnotherStudyIsFoundOut(t *testing.T) {
 					return
 				}
 				work := f.work[i].(Training)
-				cfg.Work = Training{Program: program, Train: work.Train, Test: work.Test}
+				cfg.StudyWork = Training{Program: program, Train: work.Train, Test: work.Test}
 			}
 			_, errs[i] = f.run(ctx, cfg, i)
 		})
@@ -158,8 +158,8 @@ func TestHospitalsComputeBesideTheirRounds(t *testing.T) {
 // surplusEcho is a sampled work whose update is the surplus that it was given, far above the noise.
 type surplusEcho struct{ zeroGradients }
 
-func (*surplusEcho) UpdateWithSurplus(_ []byte, _ [32]byte, surplus int) (protocol.Vector, error) {
-	return protocol.Vector{int64(surplus) << 30}, nil
+func (*surplusEcho) Update(_ []byte, d Draw) (protocol.Vector, error) {
+	return protocol.Vector{int64(d.Surplus) << 30}, nil
 }
 
 func TestANoisyUpdateIsSizedForTheRoundsSurplus(t *testing.T) {
@@ -168,8 +168,8 @@ func TestANoisyUpdateIsSizedForTheRoundsSurplus(t *testing.T) {
 	require.NoError(t, err)
 	defer h.Close()
 
-	work := drivenWork{&part{Config{Study: f.study, Work: &surplusEcho{}}, h}}
-	update, err := work.Update(driver.Attempt{Step: Step{Noisy: true}.forDriver(), Surplus: 2})
+	work := (&part{Config{Study: f.study, StudyWork: &surplusEcho{}}, h}).driven()
+	update, err := work.Update(sampledStep.Attempt(0, nil, 2))
 	require.NoError(t, err)
 	if surplus := (update[0] + 1<<29) >> 30; len(update) != 1 || surplus != 2 {
 		t.Errorf("%d values for a surplus of %d", len(update), surplus)

@@ -1,180 +1,127 @@
 package rounds
 
 import (
+	"cmp"
 	"encoding/binary"
-	"errors"
 
-	"consilium/model/analysis"
-	"consilium/model/table"
 	"consilium/node/budget"
+	"consilium/node/driver"
 	"consilium/protocol"
 )
 
-// NoisyQuestions is the Work of statistical questions under differential privacy. The node adds the noise.
-type NoisyQuestions struct {
-	Ask       *analysis.Noisy
-	Rows      *table.Table
-	Hospitals int // in the roster: all are in every sum
-}
+// This file adds all noise, and charges all costs. It goes by the terms of a step alone, so no kind of work can forget either.
 
-var _ Work = NoisyQuestions{}
+// Contributor computes what a hospital sends. Every node has one, and so have those who check or simulate its sums.
+type Contributor struct {
+	StudyWork
+	Study protocol.Hash
+	Key   noiseKey
+	Sums  *Sums // whose table enters the draws; nil without one
 
-// Start returns a state in which nothing is known.
-func (q NoisyQuestions) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
-
-// Next returns the sum that the questions need.
-func (q NoisyQuestions) Next(state []byte) (Step, bool, error) {
-	parts, err := q.parts(state)
-	step := Step{
-		Name:     "ask",
-		Limit:    analysis.Limit,
-		Smallest: q.Hospitals,
-		Noisy:    true,
-	}
-	for _, p := range parts {
-		step.Length += p.Length
-	}
-	return step, step.Length > 0, err
-}
-
-// Update returns this hospital's contribution, before noise.
-func (q NoisyQuestions) Update(state []byte) (protocol.Vector, error) {
-	var known analysis.Known
-	if err := known.UnmarshalBinary(state); err != nil {
-		return nil, err
-	}
-	return q.Ask.Add(known, q.Rows), nil
-}
-
-// Apply returns what is known after the sum.
-func (q NoisyQuestions) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
-	return afterSum(state, func(known analysis.Known) (analysis.Known, error) { return q.Ask.Take(known, sum) })
-}
-
-func (q NoisyQuestions) parts(state []byte) ([]analysis.Hidden, error) {
-	var known analysis.Known
-	if err := known.UnmarshalBinary(state); err != nil {
-		return nil, err
-	}
-	return q.Ask.Next(known), q.Ask.CheckResumable(known)
-}
-
-// sampler is a Work whose noisy steps are sums over secret random samples of the patients. For these steps the node calls
-// UpdateSampled in place of Update.
-type sampler interface {
-	UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error)
-}
-
-// surplusSampler is a sampler that can size its noise for a larger set than the study's smallest.
-type surplusSampler interface {
-	sampler
-	UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error)
-}
-
-// noisyUpdate returns this hospital's update in a round, with its noise.
-func (p *part) noisyUpdate(round uint64, state []byte, surplus int) (protocol.Vector, error) {
-	if _, samples := p.Work.(sampler); !samples {
-		update, err := p.Work.Update(state)
-		if err != nil {
-			return nil, err
-		}
-		return update, p.addNoise(state, update)
-	}
-
-	// A restart repeats the sample and the noise of its round. A retry has the same state but a new round number, and draws both
-	// afresh, as does a run on another table.
-	table := ""
-	var err error
-	if p.Sums != nil {
-		if table, err = p.Sums.content(); err != nil {
-			return nil, err
-		}
-	}
-	return SampledUpdate(p.Work, p.hospital, SamplePurpose(p.Study.Hash(), round, table), state, surplus)
+	pay func(budget.Charge) error // nil outside a node
 }
 
 // noiseKey derives a hospital's secret samples and noise. A node.Hospital and an identity.Identity are both one.
 type noiseKey interface {
 	SampleSeed(purpose protocol.Hash, state []byte) ([32]byte, error)
-	AddNoise(purpose protocol.Hash, state []byte, update protocol.Vector) error
+	DrawNoise(purpose protocol.Hash, state []byte, update protocol.Vector) (name string, err error)
 }
 
-// SampledUpdate returns a hospital's update, with its noise, in a round of a training by DP-SGD. surplus is 0 or, in the first attempt
-// at a step, its [Step.Surplus]. Nodes call it themselves; it is exported for checking their sums.
-func SampledUpdate(w Work, key noiseKey, purpose protocol.Hash, state []byte, surplus int) (update protocol.Vector, err error) {
-	// An update at another scale must not repeat the sample and the noise.
-	if surplus > 0 {
-		purpose = protocol.Digest("consilium/surplus/1", purpose[:], binary.BigEndian.AppendUint64(nil, uint64(surplus)))
+// Update returns the hospital's update with its share of the noise. The noise also depends on the state and the update, so it is only
+// ever repeated on the same values, after a restart.
+func (c Contributor) Update(a driver.Attempt) (protocol.Vector, error) {
+	if !a.Step.Noisy {
+		return c.StudyWork.Update(a.State, Draw{})
 	}
-	seed, err := key.SampleSeed(purpose, state)
+
+	purpose, err := c.purpose(a)
 	if err != nil {
 		return nil, err
 	}
-
-	if work, sizes := w.(surplusSampler); sizes && surplus > 0 {
-		update, err = work.UpdateWithSurplus(state, seed, surplus)
-	} else if work, samples := w.(sampler); samples {
-		update, err = work.UpdateSampled(state, seed)
-	} else {
-		err = errors.New("the study's work draws no samples of patients")
-	}
+	seed, err := c.Key.SampleSeed(purpose, a.State)
 	if err != nil {
 		return nil, err
 	}
+	update, err := c.StudyWork.Update(a.State, Draw{Seed: seed, Surplus: a.Surplus})
+	if err != nil || a.Step.Noise == driver.NoNoise {
+		return update, err
+	}
 
-	// The noise is calibrated to the hospitals with patients alone, so a helper's would only cost accuracy.
-	if program, trains := w.(External); trains && program.Helps() {
-		return update, nil
+	noise, err := c.Key.DrawNoise(purpose, a.State, update)
+	if err == nil && a.Step.Noise == driver.NoiseOfTable && c.Sums != nil && c.pay != nil {
+		err = c.pay(budget.Sum(noise, a.Step.Cost))
 	}
-	if network, trains := w.(interface{ needsNoise(state []byte) bool }); trains && !network.needsNoise(state) {
-		return update, nil
-	}
-	return update, key.AddNoise(purpose, state, update)
+	return update, err
 }
 
-// SamplePurpose names the round for which a hospital draws a sample and its noise. table is the [Sums.Content] of the hospital, and
-// empty if it has no Sums.
-func SamplePurpose(study protocol.Hash, round uint64, table string) protocol.Hash {
-	return protocol.Digest("consilium/sampled round/1", study[:], binary.BigEndian.AppendUint64(nil, round), []byte(table))
-}
-
-// addNoise adds this hospital's share of the noise to its update. The seed depends on the study, the state and the update, so
-// noise is only ever repeated on the same values, after a restart. Questions are charged for each sum before it leaves; the training
-// of a task was charged when it began.
-func (p *part) addNoise(state []byte, update protocol.Vector) error {
-	q, asks := p.Work.(NoisyQuestions)
-	study := p.Study.Hash()
-	if !asks || p.Sums == nil {
-		return p.hospital.AddNoise(study, state, update)
+// purpose names an attempt's sample and noise. Its bytes must never change, or a round that is resumed after an upgrade would reveal one
+// sum under two noises.
+func (c Contributor) purpose(a driver.Attempt) (_ protocol.Hash, err error) {
+	if a.Step.Noise == driver.NoiseOfStudy || a.Step.Noise == driver.NoiseOfTable && c.Sums == nil {
+		return c.Study, nil
 	}
 
+	// A study that was started by hand can be restarted on another table, and equal answers must not disclose that its patients are the same.
+	var table string
+	if c.Sums != nil {
+		table, err = c.Sums.content()
+	}
+	if a.Step.Noise == driver.NoiseOfTable {
+		return protocol.Digest("consilium/noise of a table/1", c.Study[:], []byte(table)), err
+	}
+
+	// A retry has the same state but a new round, and draws afresh. So does an update at another scale.
+	purpose := protocol.Digest("consilium/sampled round/1", c.Study[:], binary.BigEndian.AppendUint64(nil, a.Round), []byte(table))
+	if a.Surplus > 0 {
+		purpose = protocol.Digest("consilium/surplus/1", purpose[:], binary.BigEndian.AppendUint64(nil, uint64(a.Surplus)))
+	}
+	return purpose, err
+}
+
+// chargeBudget is called before anything is computed, with the coming step. A training whose steps have their own costs reserves them all,
+// and any other training pays in full: once, unless it is resumed on another table. Questions pay for each sum, when it gets its noise.
+//
+// A restored home cannot know which sums it has sent, and pays for all until the study has ended.
+func (p *part) chargeBudget(step driver.Step, restored bool) error {
+	switch asks := step.Noise == driver.NoiseOfTable; {
+	case p.Study.Privacy == nil, asks && !restored:
+		return nil
+	case asks:
+		if begun, err := budget.Paid(p.hospital.Home, p.dir()); err != nil || !begun {
+			return err
+		}
+		return p.pay(budget.Rest())
+	case step.Cost == 0:
+		return p.pay(budget.Whole())
+	case restored:
+		return p.pay(budget.Rest())
+	}
+	return p.pay(budget.Reservation(p.hospital.Name(p.hospital.Self)))
+}
+
+// Pay charges a step of a training that has its own cost. A hospital that misses a step pays nothing for it, since that sum depends on its
+// patients only through earlier ones.
+func (g guard) Pay(a driver.Attempt) error {
+	if a.Step.Cost == 0 {
+		return nil
+	}
+	return g.pay(budget.Step(a.Step.Charged, a.Step.Cost))
+}
+
+func (p *part) pay(charge budget.Charge) error {
 	table, err := p.Sums.content()
 	if err != nil {
 		return err
 	}
-	noise, err := p.hospital.DrawNoise(NoisePurpose(study, table), state, update)
-	if err != nil {
-		return err
-	}
 
-	parts, err := q.parts(state)
-	if err != nil {
-		return err
+	s := p.Study
+	bill := budget.Bill{
+		Study:      s.Name,
+		Hash:       cmp.Or(p.Recorded, s.Hash()).String(),
+		Table:      table,
+		Patients:   p.Patients,
+		Charge:     s.Charge(),
+		PerExample: s.ProtectsExamples(),
 	}
-	rho := 0.0
-	for _, hidden := range parts {
-		rho += hidden.Cost
-	}
-
-	bill, err := p.bill()
-	if err != nil {
-		return err
-	}
-	return bill.Pay(p.hospital.Home, p.dir(), budget.Sum(noise, rho))
-}
-
-// NoisePurpose names the noise of [NoisyQuestions] on a table, given its [Sums.Content]. A study that was started by hand can be restarted
-// on another table, and equal answers must not disclose that its patients are the same.
-func NoisePurpose(study protocol.Hash, table string) protocol.Hash {
-	return protocol.Digest("consilium/noise of a table/1", study[:], []byte(table))
+	return bill.Pay(p.hospital.Home, p.dir(), charge)
 }

@@ -44,19 +44,17 @@ stay = { range = [0, 1000] }
 // pins are digests of all that the members of a private study send, agree on, pay and report.
 type pins struct{ updates, states, charges, results string }
 
-// A study that is resumed after an upgrade must send the same bytes again, or one sum would be revealed under two noises. So a change
-// to these digests needs a new revision of the method, or a new computation number.
-//
-// The fifth member has no patients where a study allows that, and the fourth misses every third round.
-func TestPrivateSumsKeepTheirBits(t *testing.T) {
+type privateStudy struct {
+	study string
+	want  pins
+}
+
+func privateStudies() map[string]privateStudy {
 	const helped = "helpers = ['h5']\ndictionary = 'd.toml'\n[privacy]\nepsilon = 8\n"
 	const adaptive = " ~ age + marker + ward, adaptive = TRUE, revision = 5"
 	ask := func(keys, call string) string { return keys + "[analysis]\nQ = '" + call + "'\n" }
 
-	for name, c := range map[string]struct {
-		study string
-		want  pins
-	}{
+	return map[string]privateStudy{
 		"two classes":   {ask(helped, "nnet(ill"+adaptive+")"), pins{"f6ae9cb1", "7906a53d", "2eb19512", "01f2ae58"}},
 		"hidden units":  {ask(helped, "nnet(ill"+adaptive+", hidden = 8)"), pins{"a2e15075", "81b1c250", "55e67800", "47b7d430"}},
 		"three classes": {ask(helped, "nnet(stage"+adaptive+")"), pins{"8753e30a", "4eaf3d69", "2eb19512", "5f858065"}},
@@ -67,9 +65,84 @@ func TestPrivateSumsKeepTheirBits(t *testing.T) {
 		"a task":        {"task = 'synthetic'\ntrainer = 'fedsgd'\nrounds = 3\n[privacy]\nepsilon = 8\n", pins{"c43badd5", "3f5043a4", "9fbc66cb", ""}},
 		"a program": {"rounds = 3\nhelpers = ['h5']\n[privacy]\nepsilon = 8\n[program]\nfile = 'program.toml'\n" +
 			"[program.settings]\nclips = true\nexamples = 500\n", pins{"e26498e5", "f128d670", "83ff7a5e", ""}},
-	} {
+	}
+}
+
+// The node goes by the steps alone, so it makes no difference that a wrapper hides the type of each work here.
+func TestEveryMethodGetsItsNoiseAndPays(t *testing.T) {
+	for _, name := range []string{"two classes", "DP-SGD", "a question", "a task", "a program"} {
 		t.Run(name, func(t *testing.T) {
-			got := newPinnedStudy(t, "name = 's'\n"+c.study).run()
+			p := newPinnedStudy(t, "name = 's'\n"+privateStudies()[name].study)
+			first := &watchedWork{StudyWork: p.parts[0].StudyWork}
+			p.parts[0].StudyWork = first
+			p.run()
+
+			nominations := map[string]int{"two classes": 1}[name]
+			if bare := first.countBare(); len(first.exact) < 3 || bare != nominations {
+				t.Errorf("%d of %d updates have no noise, want %d", bare, len(first.exact), nominations)
+			}
+
+			// The first member is in all sums. The default training may skip its last, and a regression may converge early.
+			spent, err := budget.Spent(p.Homes[0])
+			require.NoError(t, err)
+			if cost := p.study.Cost(); !p.study.ProtectsExamples() && !(spent > 0.8*cost && spent < 1.001*cost) {
+				t.Errorf("ρ = %v is spent, want about %v", spent, cost)
+			}
+		})
+	}
+}
+
+// watchedWork keeps each update, to which the node adds the noise, and a copy without it.
+type watchedWork struct {
+	StudyWork
+	sent, exact []protocol.Vector
+}
+
+func (w *watchedWork) Update(state []byte, d Draw) (protocol.Vector, error) {
+	update, err := w.StudyWork.Update(state, d)
+	w.sent, w.exact = append(w.sent, update), append(w.exact, slices.Clone(update))
+	return update, err
+}
+
+func (w *watchedWork) countBare() (count int) {
+	for i, sent := range w.sent {
+		if slices.Equal(sent, w.exact[i]) {
+			count++
+		}
+	}
+	return count
+}
+
+func TestWorkOfAnUnknownTypeIsRefused(t *testing.T) {
+	exact, err := study.New(study.Study{Task: "synthetic"})
+	require.NoError(t, err)
+	private := privateNetworkStudy(t, "")
+
+	for name, c := range map[string]struct {
+		study *study.Study
+		work  StudyWork
+	}{
+		"a wrapper":                          {exact, &watchedWork{StudyWork: Questions{}}},
+		"a wrapper in a private study":       {private, &watchedWork{StudyWork: PrivateNetwork{}}},
+		"exact questions in a private study": {private, Questions{}},
+		"noisy questions in an exact study":  {exact, NoisyQuestions{}},
+	} {
+		if work, err := (&Sums{home: t.TempDir(), study: c.study}).Limited(c.work); work != nil || err == nil {
+			t.Errorf("%s passes as %T with the error %v, want a refusal", name, work, err)
+		}
+	}
+}
+
+// A study that is resumed after an upgrade must send the same bytes again, or one sum would be revealed under two noises. So a change
+// to these digests needs a new revision of the method, or a new computation number.
+//
+// The fifth member has no patients where a study allows that, and the fourth misses every third round.
+func TestPrivateSumsKeepTheirBits(t *testing.T) {
+	for name, c := range privateStudies() {
+		t.Run(name, func(t *testing.T) {
+			p := newPinnedStudy(t, "name = 's'\n"+c.study)
+			got, state := p.run()
+			got.results = p.results(state)
 			if runtime.GOARCH != "amd64" {
 				t.Skip("other processors may fuse the products in a hospital's own update")
 			}
@@ -122,22 +195,22 @@ func (p *pinnedStudy) open(i int) *part {
 	own := &part{hospital: h, Study: s}
 	require.NoError(t, os.MkdirAll(own.dir(), 0o700))
 	if s.Helps(h.Name(h.Self)) {
-		own.Work = p.work(i, "")
+		own.StudyWork = p.work(i, "")
 		return own
 	}
 
 	file := writePinnedTable(t, uint64(i))
 	own.Sums, err = OpenSums(h.Home, file, file, p.Roster, s)
 	require.NoError(t, err)
-	if own.Work = p.work(i, file); s.Kind() != study.Program {
-		own.Work, err = own.Sums.Limited(own.Work)
+	if own.StudyWork = p.work(i, file); s.Kind() != study.Program {
+		own.StudyWork, err = own.Sums.Limited(own.StudyWork)
 		require.NoError(t, err)
 	}
 	return own
 }
 
 // work returns that of member i, whose file is empty if it has no patients.
-func (p *pinnedStudy) work(i int, file string) Work {
+func (p *pinnedStudy) work(i int, file string) StudyWork {
 	t, s, thresholds := p.t, p.study, p.Roster.Thresholds()
 	switch s.Kind() {
 	case study.Task:
@@ -193,7 +266,7 @@ func writePinnedTable(t *testing.T, seed uint64) string {
 	return file
 }
 
-func (p *pinnedStudy) run() pins {
+func (p *pinnedStudy) run() (_ pins, state []byte) {
 	t := p.t
 	updates, states := sha256.New(), sha256.New()
 	first := p.parts[0].driverConfig().Work
@@ -229,7 +302,7 @@ func (p *pinnedStudy) run() pins {
 		require.NoError(t, err)
 		states.Write(state)
 	}
-	return pins{short(updates), short(states), p.charges(), p.results(state)}
+	return pins{updates: short(updates), states: short(states), charges: p.charges()}, state
 }
 
 // send returns a member's update, and calls its guard as the driver does.
@@ -250,14 +323,7 @@ func (p *pinnedStudy) send(member *part, a driver.Attempt) protocol.Vector {
 	return update
 }
 
-// charges also checks, on any processor, that a member who was in all sums has paid for nearly all of the study.
 func (p *pinnedStudy) charges() string {
-	spent, err := budget.Spent(p.Homes[0])
-	require.NoError(p.t, err)
-	if cost := p.study.Cost(); !p.study.ProtectsExamples() && !(spent > 0.8*cost && spent < 1.001*cost) {
-		p.t.Errorf("ρ = %v is spent, want about %v", spent, cost)
-	}
-
 	digest := sha256.New()
 	for _, home := range p.Homes[:4] {
 		events, err := record.Outline(home)
@@ -276,8 +342,8 @@ func (p *pinnedStudy) results(state []byte) string {
 	}
 	var known analysis.Known
 	require.NoError(p.t, known.UnmarshalBinary(state))
-	asked, own := NetworkInput(p.parts[0].Work)
-	_, other := NetworkInput(p.parts[1].Work)
+	asked, own := NetworkInput(p.parts[0].StudyWork)
+	_, other := NetworkInput(p.parts[1].StudyWork)
 
 	answer := asked.Answer(known)[0]
 	if answer.Refused != "" || !bytes.Contains(state, []byte("adaptive added")) {

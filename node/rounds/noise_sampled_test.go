@@ -1,30 +1,30 @@
 package rounds
 
 import (
-	"errors"
 	"math"
 	"slices"
 	"testing"
 
 	"consilium/internal/test/require"
 	"consilium/model/privacy"
+	"consilium/node/driver"
 	"consilium/node/study"
 	"consilium/protocol"
 )
 
 // zeroGradients is a sampled work whose update is zero but for its last word. It keeps the seeds that it gets.
 type zeroGradients struct {
-	Work
+	StudyWork
 	last  int64
 	seeds [][32]byte
 }
 
 const zeroLength = 20_000
 
-func (w *zeroGradients) Update([]byte) (protocol.Vector, error) { return nil, errors.New("no sample") }
+var sampledStep = Step{Noisy: true, terms: driver.Terms{Noise: driver.NoiseOfRound}}
 
-func (w *zeroGradients) UpdateSampled(_ []byte, seed [32]byte) (protocol.Vector, error) {
-	w.seeds = append(w.seeds, seed)
+func (w *zeroGradients) Update(_ []byte, d Draw) (protocol.Vector, error) {
+	w.seeds = append(w.seeds, d.Seed)
 	return append(make(protocol.Vector, zeroLength), w.last), nil
 }
 
@@ -47,14 +47,14 @@ func TestEverySampledRoundHasItsOwnSampleAndNoise(t *testing.T) {
 		h, err := f.Open(i, f.Options(i))
 		require.NoError(t, err)
 		defer h.Close()
-		nodes = append(nodes, &part{hospital: h, Study: f.study, Work: work})
+		nodes = append(nodes, &part{hospital: h, Study: f.study, StudyWork: work})
 	}
-	otherStudy := &part{hospital: nodes[0].hospital, Config: Config{Study: other, Work: work}}
-	otherTable := &part{hospital: nodes[0].hospital, Config: Config{Study: f.study, Work: work,
+	otherStudy := &part{hospital: nodes[0].hospital, Config: Config{Study: other, StudyWork: work}}
+	otherTable := &part{hospital: nodes[0].hospital, Config: Config{Study: f.study, StudyWork: work,
 		Sums: &Sums{content: func() (string, error) { return "another table", nil }}}}
 
 	draw := func(n *part, round uint64, state string) protocol.Vector {
-		v, err := n.noisyUpdate(round, []byte(state), 0)
+		v, err := n.driven().Update(sampledStep.Attempt(round, []byte(state), 0))
 		require.NoError(t, err)
 		return v
 	}

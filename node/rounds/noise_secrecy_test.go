@@ -10,15 +10,14 @@ import (
 	"consilium/internal/test/require"
 	"consilium/internal/test/secrecy"
 	"consilium/model/privacy"
-	"consilium/node/driver"
 	"consilium/node/study"
 	"consilium/protocol"
 )
 
 // zeroSums is a Work that draws no samples, and whose updates are zero.
-type zeroSums struct{ Work }
+type zeroSums struct{ StudyWork }
 
-func (zeroSums) Update([]byte) (protocol.Vector, error) {
+func (zeroSums) Update([]byte, Draw) (protocol.Vector, error) {
 	return make(protocol.Vector, zeroLength), nil
 }
 
@@ -33,17 +32,18 @@ func TestEveryNoisyStepGetsItsNoise(t *testing.T) {
 	earlier := map[string]protocol.Vector{}
 	for _, c := range []struct {
 		name    string
-		work    Work
+		work    StudyWork
+		step    Step
 		state   string
 		surplus int
 	}{
-		{"a sum", zeroSums{}, "a", 0},
-		{"the next sum", zeroSums{}, "b", 0},
-		{"a sample", &zeroGradients{}, "a", 0},
-		{"a sample for a larger set", &zeroGradients{}, "a", 1},
+		{"a sum", zeroSums{}, Step{Noisy: true}, "a", 0},
+		{"the next sum", zeroSums{}, Step{Noisy: true}, "b", 0},
+		{"a sample", &zeroGradients{}, sampledStep, "a", 0},
+		{"a sample for a larger set", &zeroGradients{}, sampledStep, "a", 1},
 	} {
-		work := drivenWork{&part{hospital: h, Study: f.study, Work: c.work}}
-		noise, err := work.Update(driver.Attempt{Step: driver.Step{Noisy: true}, State: []byte(c.state), Surplus: c.surplus})
+		work := (&part{hospital: h, Study: f.study, StudyWork: c.work}).driven()
+		noise, err := work.Update(c.step.Attempt(0, []byte(c.state), c.surplus))
 		require.NoError(t, err)
 
 		if ratio := meanProduct(noise, noise) / variance; !(math.Abs(ratio-1) <= 7*math.Sqrt(2./zeroLength)) {
@@ -68,7 +68,7 @@ func askingPrivately(t *testing.T, question string) (*federation, []string) {
 	return asking(t, text, string(dictionary), files), files
 }
 
-// A question takes another path, on which its noise is named and charged.
+// The noise of a question is named and charged.
 func TestTheSumOfAPrivateQuestionGetsItsNoise(t *testing.T) {
 	f, files := askingPrivately(t, "table(sex, died)")
 	noisy, err := f.study.Noisy(f.Roster.Thresholds())
@@ -80,13 +80,15 @@ func TestTheSumOfAPrivateQuestionGetsItsNoise(t *testing.T) {
 	require.NoError(t, err)
 
 	work := NoisyQuestions{Ask: noisy, Rows: f.work[0].(Questions).Rows}
-	p := &part{hospital: h, Study: f.study, Work: work, Sums: sums}
+	p := &part{hospital: h, Study: f.study, StudyWork: zeroSums{work}, Sums: sums}
 	require.NoError(t, os.MkdirAll(p.dir(), 0o700))
 	state, err := work.Start()
 	require.NoError(t, err)
 
-	noise := make(protocol.Vector, zeroLength)
-	require.NoError(t, p.addNoise(state, noise))
+	step, _, err := work.Next(state)
+	require.NoError(t, err)
+	noise, err := p.driven().Update(step.Attempt(0, state, 0))
+	require.NoError(t, err)
 	if ratio := meanProduct(noise, noise) / (privacy.Width * privacy.Width); !(math.Abs(ratio-1) <= 7*math.Sqrt(2./zeroLength)) {
 		t.Errorf("the noise has %v times the variance that is charged, want 1", ratio)
 	}
@@ -101,14 +103,14 @@ func TestANetworksBatchDependsOnTheSeed(t *testing.T) {
 	// The first sum is over all patients, and the second over a batch.
 	state, err := work.Start()
 	require.NoError(t, err)
-	setup, err := work.UpdateSampled(state, secrecy.Seed())
+	setup, err := work.Update(state, Draw{Seed: secrecy.Seed()})
 	require.NoError(t, err)
-	state, err = work.Apply(state, setup)
+	state, err = work.Apply(state, setup, nil)
 	require.NoError(t, err)
 
 	gradients := map[string]bool{}
 	for i := range 4 {
-		gradient, err := work.UpdateSampled(state, secrecy.Seed(i))
+		gradient, err := work.Update(state, Draw{Seed: secrecy.Seed(i)})
 		require.NoError(t, err)
 		gradients[fmt.Sprint(gradient)] = true
 	}
@@ -123,9 +125,9 @@ type sizedGradients struct {
 	surplus int
 }
 
-func (w *sizedGradients) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error) {
-	w.surplus = surplus
-	return w.UpdateSampled(state, seed)
+func (w *sizedGradients) Update(state []byte, d Draw) (protocol.Vector, error) {
+	w.surplus = d.Surplus
+	return w.zeroGradients.Update(state, d)
 }
 
 func TestNoiseIsSizedForTheSetThatItsRoundDemands(t *testing.T) {
@@ -136,8 +138,7 @@ func TestNoiseIsSizedForTheSetThatItsRoundDemands(t *testing.T) {
 
 	for surplus := range 3 {
 		w := &sizedGradients{}
-		attempt := driver.Attempt{Step: Step{Noisy: true}.forDriver(), Surplus: surplus}
-		_, err := drivenWork{&part{hospital: h, Study: f.study, Work: w}}.Update(attempt)
+		_, err := (&part{hospital: h, Study: f.study, StudyWork: w}).driven().Update(sampledStep.Attempt(0, nil, surplus))
 		if err != nil || w.surplus != surplus {
 			t.Errorf("the noise counts on %d further hospitals, want %d: %v", w.surplus, surplus, err)
 		}

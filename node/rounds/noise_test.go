@@ -77,7 +77,7 @@ func (f *federation) checkNoise(sums map[uint64]protocol.Vector) {
 		}
 		sum := make(protocol.Vector, step.Length)
 		for i, work := range f.work {
-			part, err := work.Update(state)
+			part, err := work.Update(state, Draw{})
 			require.NoError(f.t, err)
 			plain := slices.Clone(part)
 			require.NoError(f.t, f.Identities[i].AddNoise(f.study.Hash(), state, part))
@@ -91,7 +91,7 @@ func (f *federation) checkNoise(sums map[uint64]protocol.Vector) {
 		if !slices.Equal(sum, sums[round]) {
 			f.t.Fatalf("round %d: the sum is %v, not %v", round, sums[round], sum)
 		}
-		state, err = f.work[0].Apply(state, sum)
+		state, err = f.work[0].Apply(state, sum, nil)
 		require.NoError(f.t, err)
 	}
 }

@@ -1,18 +1,17 @@
 package rounds
 
 import (
-	"errors"
 	"slices"
 
 	"consilium/model"
 	"consilium/model/analysis"
 	"consilium/model/disclosure"
 	"consilium/model/table"
+	"consilium/node/driver"
 	"consilium/protocol"
 )
 
-// PrivateNetwork is the work of a study that trains an nnet with differential privacy. The node draws the seed of each batch, adds the
-// noise, and charges the budget: see chargeBudget.
+// PrivateNetwork is the StudyWork that trains an nnet with differential privacy.
 type PrivateNetwork struct {
 	Network *analysis.PrivateNetwork
 	Rows    *table.Table // empty at a helper, which sends noise alone
@@ -20,11 +19,6 @@ type PrivateNetwork struct {
 
 	seen func(analysis.Known) // is called before each round; may be nil
 }
-
-var (
-	_ Work           = PrivateNetwork{}
-	_ surplusSampler = PrivateNetwork{}
-)
 
 // Start returns a state in which nothing is known.
 func (w PrivateNetwork) Start() ([]byte, error) { return analysis.Known{}.MarshalBinary() }
@@ -36,31 +30,23 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 		return Step{}, false, err
 	}
 
+	sum, err := w.Network.NextSum(known)
 	_, limit := w.Network.Size()
-	step := Step{Name: "ask", Length: w.Network.Next(known), Limit: limit, Noisy: true, Trains: w.Network.Questions().TrainingRound(known)}
+	step := Step{Name: "ask", Length: sum.Length, Limit: limit, Noisy: true, Trains: w.Network.Questions().TrainingRound(known)}
 	if step.Trains > 0 {
 		step.Name = model.StepTrain
 	}
 
-	number, lastSet, err := w.Network.PrivateStep(known)
-	step.terms.Charged, step.terms.LastSet = number, lastSet
-	gives, preparations := w.Network.Purpose(number)
-	step.terms.Purpose = Purpose{Gives: gives, Number: number, Of: preparations}
+	step.terms = driver.Terms{Charged: sum.Number, LastSet: sum.LastSet, Cost: sum.Cost, Noise: driver.NoiseOfRound}
+	if sum.HasOwnNoise {
+		step.terms.Noise = driver.NoNoise
+	}
+	step.terms.Purpose = Purpose{Gives: sum.Gives, Number: sum.Number, Of: sum.Preparations}
 	return step, step.Length > 0, err
 }
 
-// Update fails, because every sum needs a secret seed and noise.
-func (w PrivateNetwork) Update([]byte) (protocol.Vector, error) {
-	return nil, errors.New("a network with differential privacy cannot compute an update without a sample and noise")
-}
-
-// UpdateSampled returns this hospital's contribution over the batch that seed selects, before noise.
-func (w PrivateNetwork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error) {
-	return w.UpdateWithSurplus(state, seed, 0)
-}
-
-// UpdateWithSurplus is UpdateSampled for a round whose minimum set exceeds the study's by surplus hospitals.
-func (w PrivateNetwork) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error) {
+// Update returns this hospital's contribution, before noise.
+func (w PrivateNetwork) Update(state []byte, d Draw) (protocol.Vector, error) {
 	var known analysis.Known
 	if err := known.UnmarshalBinary(state); err != nil {
 		return nil, err
@@ -68,30 +54,18 @@ func (w PrivateNetwork) UpdateWithSurplus(state []byte, seed [32]byte, surplus i
 	if w.seen != nil {
 		w.seen(known)
 	}
-	return w.Network.AddWithSurplus(known, w.Rows, seed, surplus), nil
+	return w.Network.Add(known, w.Rows, d.Seed, d.Surplus), nil
 }
 
-// needsNoise is false for the sum that carries the nominations.
-func (w PrivateNetwork) needsNoise(state []byte) bool {
-	var known analysis.Known
-	return known.UnmarshalBinary(state) != nil || w.Network.NeedsNoise(known)
-}
-
-// Apply returns what is known after the sum.
-func (w PrivateNetwork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
-	return afterSum(state, func(known analysis.Known) (analysis.Known, error) { return w.Network.Take(known, sum) })
-}
-
-// ApplyOver is Apply for a known set, whose helpers do not count as hospitals in the results.
-func (w PrivateNetwork) ApplyOver(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
+// Apply returns what is known after the sum. The helpers in it do not count as hospitals in the results.
+func (w PrivateNetwork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
 	helping := 0
 	for _, party := range included {
 		if slices.Contains(w.Helpers, int(party)) {
 			helping++
 		}
 	}
-	w.Network = w.Network.WithHelpers(helping)
-	return w.Apply(state, sum)
+	return afterSum(state, func(known analysis.Known) (analysis.Known, error) { return w.Network.Take(known, sum, helping) })
 }
 
 // holdingBack draws the test patients from the hospital's secret, each by the patient's own identifier alone.
@@ -103,7 +77,7 @@ func (w PrivateNetwork) holdingBack(secrets disclosure.Secrets) PrivateNetwork {
 }
 
 // NetworkInput returns the questions and the rows with which some work trains networks by sums, and nil for work of another kind.
-func NetworkInput(w Work) (analysis.Together, *table.Table) {
+func NetworkInput(w StudyWork) (analysis.Together, *table.Table) {
 	switch w := w.(type) {
 	case PrivateNetwork:
 		return w.Network.Questions(), w.Rows

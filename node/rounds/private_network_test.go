@@ -68,7 +68,7 @@ func TestNoSetThatARoundAdmitsHasTooLittleNoise(t *testing.T) {
 			with.Columns["age"][300], with.Columns["marker"][300], with.Columns["ill"][300] = 500, -40, 0
 			without := with.Select(func(row int) bool { return row < 300 })
 			update := func(rows *table.Table, state []byte, surplus int) protocol.Vector {
-				words, err := PrivateNetwork{Network: network, Rows: rows}.UpdateWithSurplus(state, [32]byte{}, surplus)
+				words, err := PrivateNetwork{Network: network, Rows: rows}.Update(state, Draw{Surplus: surplus})
 				require.NoError(t, err)
 				return words
 			}
@@ -85,7 +85,7 @@ func TestNoSetThatARoundAdmitsHasTooLittleNoise(t *testing.T) {
 					break
 				}
 				trained = max(trained, step.Trains)
-				charged, _ := network.StepCost(step.terms.Charged)
+				charged := step.terms.Cost
 
 				floor := step.RoundConfig(s, thresholds, 1).Description.SmallestSet()
 				for tries := range 2 {
@@ -111,7 +111,7 @@ func TestNoSetThatARoundAdmitsHasTooLittleNoise(t *testing.T) {
 						sum[i] += word
 					}
 				}
-				state, err = work.Apply(state, sum)
+				state, err = work.Apply(state, sum, nil)
 				require.NoError(t, err)
 			}
 

@@ -45,7 +45,7 @@ func (f *federation) remembering(i int, file string) setup {
 	cfg.Sums, err = OpenSums(f.Homes[i], file, file, f.Roster, f.study)
 	require.NoError(f.t, err)
 	cfg.Sums.Wait = time.Minute
-	cfg.Work, err = cfg.Sums.Limited(cfg.Work)
+	cfg.StudyWork, err = cfg.Sums.Limited(cfg.StudyWork)
 	require.NoError(f.t, err)
 	return cfg
 }

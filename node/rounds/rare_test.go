@@ -69,7 +69,7 @@ func (f *federation) limited(t *testing.T) *model.Program {
 }
 
 // askRounds runs every hospital, and those that ended early once more.
-func (f *federation) askRounds(t *testing.T, program *model.Program, work []Work) ([]model.State, []error) {
+func (f *federation) askRounds(t *testing.T, program *model.Program, work []StudyWork) ([]model.State, []error) {
 	ctx, cancel := await.Context(t)
 	defer cancel()
 	states := make([]model.State, len(work))
@@ -82,7 +82,7 @@ func (f *federation) askRounds(t *testing.T, program *model.Program, work []Work
 				cfg := f.config(i)
 				own := w.(Training)
 				own.Program = program
-				cfg.Work = own
+				cfg.StudyWork = own
 				cfg.Paillier = keys[i]
 				cfg.Linger = 5 * time.Second
 				cfg.Progress = func(at Progress) {

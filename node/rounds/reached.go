@@ -37,7 +37,7 @@ func replayer(apply func([]byte, protocol.Vector) ([]byte, error)) driver.Replay
 
 // Evaluating returns work that calls f whenever this hospital has evaluated a joint model on its own test examples. question is the
 // number of a network's question, from 1, or 0 for a program. Nothing of it is sent. Work that does not train is returned as it is.
-func Evaluating(w Work, f func(question int, p curve.Point)) Work {
+func Evaluating(w StudyWork, f func(question int, p curve.Point)) StudyWork {
 	if program, trains := w.(interface{ OnEvaluation(func(curve.Point)) }); trains {
 		program.OnEvaluation(func(p curve.Point) { f(0, p) })
 	}

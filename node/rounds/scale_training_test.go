@@ -106,14 +106,14 @@ func sumInTheClear(t *testing.T, f *federation, state []byte, included []protoco
 
 	sum := make(protocol.Vector, step.Length)
 	for _, p := range included {
-		update, err := f.work[p-1].Update(state)
+		update, err := f.work[p-1].Update(state, Draw{})
 		require.NoError(t, err)
 		for i, v := range update {
 			sum[i] += v
 		}
 	}
 
-	state, err = f.work[0].(Questions).ApplyOver(state, sum, included)
+	state, err = f.work[0].Apply(state, sum, included)
 	require.NoError(t, err)
 	return state
 }

@@ -1,6 +1,7 @@
 package rounds
 
 import (
+	"consilium/node/driver"
 	"consilium/node/study"
 	"consilium/protocol"
 )
@@ -10,6 +11,11 @@ import (
 func (s Step) RoundConfig(of *study.Study, t protocol.Thresholds, tries int) protocol.Config {
 	p := &part{Study: of}
 	return p.description(t).Round(t, s.forDriver(), uint32(tries))
+}
+
+// Attempt returns an attempt at this step, for a [Contributor]. surplus is 0 or, in the first attempt, [Step.Surplus].
+func (s Step) Attempt(round uint64, state []byte, surplus int) driver.Attempt {
+	return driver.Attempt{Round: round, State: state, Step: s.forDriver(), Surplus: surplus}
 }
 
 // Contributors returns the only hospitals that may be in the sum of an optional step, such as a vote, and is empty for any other. An

@@ -23,19 +23,17 @@ type heavy struct{ self, steps int }
 
 const heavyState, heavySum = 300_000, 10
 
-func (heavy) logsSums() {}
-
 func (heavy) Start() ([]byte, error) { return make([]byte, heavyState), nil }
 
 func (w heavy) Next(state []byte) (Step, bool, error) {
 	return Step{Name: "step", Length: heavySum, Limit: 100}, int(state[0]) < w.steps, nil
 }
 
-func (w heavy) Update([]byte) (protocol.Vector, error) {
+func (w heavy) Update([]byte, Draw) (protocol.Vector, error) {
 	return slices.Repeat(protocol.Vector{-1 << w.self}, heavySum), nil
 }
 
-func (w heavy) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+func (w heavy) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
 	next := slices.Clone(state)
 	next[0]++
 	next[next[0]] = byte(-sum[heavySum-1])
@@ -51,7 +49,7 @@ func (w upgraded) Next(state []byte) (Step, bool, error) {
 	return step, more, err
 }
 
-func (w upgraded) Update([]byte) (protocol.Vector, error) {
+func (w upgraded) Update([]byte, Draw) (protocol.Vector, error) {
 	return make(protocol.Vector, heavySum), nil
 }
 
@@ -75,9 +73,9 @@ func TestARoundThatOneHospitalHasFinishedIsNotSummedAgain(t *testing.T) {
 			k.study, err = study.New(study.Study{Name: "upgraded", Task: "synthetic", Tick: "100ms"})
 			require.NoError(t, err)
 			k.wait = time.Hour
-			config := func(i int, work Work) setup {
+			config := func(i int, work StudyWork) setup {
 				cfg := k.keeping(i)
-				cfg.Work = work
+				cfg.StudyWork, cfg.logsSums = work, true
 				cfg.Sums.computedAt = func(state []byte) string { return fmt.Sprint("step-", state[0]) }
 				return cfg
 			}
@@ -180,7 +178,7 @@ func upgradeBehindOne(t *testing.T, k *keepers) {
 	k.runAll(func(ctx context.Context, i int) ([]byte, error) {
 		for { // as a service does
 			cfg := k.keeping(i)
-			cfg.Work = renamed{k.work[i].(Training)}
+			cfg.StudyWork = renamed{k.work[i].(Training)}
 			state, err := k.federation.run(ctx, cfg, i)
 			if waits := (*SetError)(nil); !errors.As(err, &waits) || !waits.Waits() {
 				return state, err

@@ -73,7 +73,7 @@ func trainWithoutTheLast(f *federation, files []string, round uint64) (report cu
 		if cfg.Sums, err = OpenSums(f.Homes[i], files[i], files[i], f.Roster, f.study); err != nil {
 			return nil, err
 		}
-		cfg.Work = Evaluating(cfg.Work, func(_ int, p curve.Point) { own[i][p.Round] = p })
+		cfg.StudyWork = Evaluating(cfg.StudyWork, func(_ int, p curve.Point) { own[i][p.Round] = p })
 
 		if i < len(files)-1 {
 			cfg.Linger = f.config(i).Linger

@@ -264,13 +264,13 @@ func TestAFalseLaterModelIsRefused(t *testing.T) {
 }
 
 // abortsLater is a Work whose sums abort the study from a round of training on.
-type abortsLater struct{ rounds.Work }
+type abortsLater struct{ rounds.StudyWork }
 
-func (w abortsLater) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+func (w abortsLater) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
 	if step, _, _ := w.Next(state); step.Trains >= 8 {
 		return nil, errors.New("the sum is unusable")
 	}
-	return w.Work.Apply(state, sum)
+	return w.StudyWork.Apply(state, sum, included)
 }
 
 func TestAHospitalThatMissedAnAbortSaysSo(t *testing.T) {
@@ -280,7 +280,7 @@ func TestAHospitalThatMissedAnAbortSaysSo(t *testing.T) {
 		f := newFederation(t, 4)
 		stalled := f.stall(3, 6)
 		for i := range 3 {
-			f.configure(i, func(_ context.Context, cfg *rounds.Config) { cfg.Work = abortsLater{cfg.Work} })
+			f.configure(i, func(_ context.Context, cfg *rounds.Config) { cfg.StudyWork = abortsLater{cfg.StudyWork} })
 		}
 		e := newEnding(t, f, networkOf("rounds = 50"))
 		e.answerAll(endingName, 1, 2, 3)

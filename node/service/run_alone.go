@@ -132,7 +132,7 @@ func (s *Service) runAlone(ctx context.Context, place job.Place, p *proposal.Stu
 	}
 
 	source := sourceOf(s.hospital, p, place.Roster)
-	start := func(ctx context.Context) (rounds.Work, error) {
+	start := func(ctx context.Context) (rounds.StudyWork, error) {
 		j, err := job.New(ctx, place, p.Spec, "")
 		if err != nil {
 			return nil, err

@@ -31,7 +31,7 @@ func (r *runningStudy) compareAtEnd(state []byte) {
 type comparer func(state []byte) (question int, found curve.Own)
 
 // trainBaseline trains the first classifier of some work alone. metrics is nil if there is none, or its training fails.
-func trainBaseline(ctx context.Context, work rounds.Work) (metrics map[string]float64, compare comparer) {
+func trainBaseline(ctx context.Context, work rounds.StudyWork) (metrics map[string]float64, compare comparer) {
 	asked, rows := rounds.NetworkInput(work)
 	alone, isTrained := asked.ScoreAlone(ctx, rows)
 

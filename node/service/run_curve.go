@@ -26,7 +26,7 @@ type accuracyLog struct {
 
 // watch wraps the work of a study that trains a network, so that each round adds a point to the curve. It also trains the local
 // baseline in the background, and gives its metrics to the tracker, if there is one. Other work is returned unchanged.
-func (a *accuracyLog) watch(ctx context.Context, work rounds.Work, tracker *training.Tracker) rounds.Work {
+func (a *accuracyLog) watch(ctx context.Context, work rounds.StudyWork, tracker *training.Tracker) rounds.StudyWork {
 	asked, rows := rounds.NetworkInput(work)
 	if asked.Weights() == 0 || asked.TrainsPrivately() && !asked.IsAdaptive() { // the schedule of DP-SGD suits no training without noise
 		return work

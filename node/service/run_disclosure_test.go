@@ -12,6 +12,7 @@ import (
 	"consilium/internal/test/require"
 	"consilium/node/job"
 	"consilium/node/policy"
+	"consilium/node/rounds"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/node/tables"
@@ -96,7 +97,7 @@ func TestAChangedTableChangesNothing(t *testing.T) {
 			require.NoError(t, err)
 			state, err := p.Work.Start()
 			require.NoError(t, err)
-			update, err := p.Work.Update(state)
+			update, err := p.Work.Update(state, rounds.Draw{})
 			require.NoError(t, err)
 			return p, fmt.Sprint(update)
 		}

@@ -142,9 +142,9 @@ func (e *ending) interrupt() (release func()) {
 func exists(path string) bool { _, err := os.Lstat(path); return err == nil }
 
 // unusable is a Work whose sums abort the study.
-type unusable struct{ rounds.Work }
+type unusable struct{ rounds.StudyWork }
 
-func (unusable) Apply([]byte, protocol.Vector) ([]byte, error) {
+func (unusable) Apply([]byte, protocol.Vector, []protocol.Party) ([]byte, error) {
 	return nil, errors.New("the sum is unusable")
 }
 
@@ -176,7 +176,7 @@ var endings = map[string]func(*ending) proposal.State{
 	},
 	"aborted": func(e *ending) proposal.State {
 		for i := range 4 {
-			e.configure(i, func(_ context.Context, cfg *rounds.Config) { cfg.Work = unusable{cfg.Work} })
+			e.configure(i, func(_ context.Context, cfg *rounds.Config) { cfg.StudyWork = unusable{cfg.StudyWork} })
 			if e.kind.OnShares() { // as if each had crashed just after the verdict
 				require.NoError(e.t, os.MkdirAll(filepath.Join(e.dir(i), "shares"), 0o700))
 				require.NoError(e.t, os.WriteFile(filepath.Join(e.dir(i), "shares", "last"), []byte("shares"), 0o600))

@@ -26,22 +26,22 @@ import (
 
 // buggy is a Work that panics in one of its methods.
 type buggy struct {
-	rounds.Work
+	rounds.StudyWork
 	in string
 }
 
-func (w buggy) Update(state []byte) (protocol.Vector, error) {
+func (w buggy) Update(state []byte, d rounds.Draw) (protocol.Vector, error) {
 	if w.in == "update" {
 		panic("a patient of 98765")
 	}
-	return w.Work.Update(state)
+	return w.StudyWork.Update(state, d)
 }
 
-func (w buggy) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+func (w buggy) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
 	if w.in == "apply" {
 		panic("a patient of 98765")
 	}
-	return w.Work.Apply(state, sum)
+	return w.StudyWork.Apply(state, sum, included)
 }
 
 // alter changes the service of a hospital in its own goroutine.
@@ -72,7 +72,7 @@ func TestAPanicEndsTheStudyAndTheNextOneRuns(t *testing.T) {
 					if name == "at-the-proposer" && i == 0 {
 						name = "update"
 					}
-					cfg.Work = buggy{cfg.Work, name}
+					cfg.StudyWork = buggy{cfg.StudyWork, name}
 					return ctx
 				}
 			})

@@ -50,21 +50,23 @@ func (f *federation) alertFires(i int) bool {
 
 // slowWork takes a while for each update.
 type slowWork struct {
-	rounds.Work
+	rounds.StudyWork
 	done <-chan struct{}
 	step time.Duration
 }
 
-func (w slowWork) Update(state []byte) (protocol.Vector, error) {
+func (w slowWork) Update(state []byte, d rounds.Draw) (protocol.Vector, error) {
 	select {
 	case <-time.After(w.step):
 	case <-w.done:
 	}
-	return w.Work.Update(state)
+	return w.StudyWork.Update(state, d)
 }
 
 func (f *federation) slowDown(i int, step time.Duration) {
-	f.configure(i, func(ctx context.Context, cfg *rounds.Config) { cfg.Work = slowWork{cfg.Work, ctx.Done(), step} })
+	f.configure(i, func(ctx context.Context, cfg *rounds.Config) {
+		cfg.StudyWork = slowWork{cfg.StudyWork, ctx.Done(), step}
+	})
 }
 
 func TestTheAlertRuleFollowsProgress(t *testing.T) {
@@ -108,7 +110,7 @@ func TestTheAlertRuleFollowsProgress(t *testing.T) {
 		"a member's program crashes": {
 			cause: func(f *federation) {
 				var broken atomic.Bool
-				f.configure(3, func(_ context.Context, cfg *rounds.Config) { cfg.Work = crashingWork{cfg.Work, &broken} })
+				f.configure(3, func(_ context.Context, cfg *rounds.Config) { cfg.StudyWork = crashingWork{cfg.StudyWork, &broken} })
 				trainWithoutOne(f)
 				broken.Store(true)
 			},
@@ -169,15 +171,15 @@ func TestTheAlertRuleFollowsProgress(t *testing.T) {
 
 // crashingWork has no update while it is broken.
 type crashingWork struct {
-	rounds.Work
+	rounds.StudyWork
 	broken *atomic.Bool
 }
 
-func (w crashingWork) Update(state []byte) (protocol.Vector, error) {
+func (w crashingWork) Update(state []byte, d rounds.Draw) (protocol.Vector, error) {
 	if w.broken.Load() {
 		return nil, errors.New("out of memory")
 	}
-	return w.Work.Update(state)
+	return w.StudyWork.Update(state, d)
 }
 
 func TestTheAlertFiresOnlyWhereUpdatesFail(t *testing.T) {
@@ -187,7 +189,7 @@ func TestTheAlertFiresOnlyWhereUpdatesFail(t *testing.T) {
 		f := newFederation(t, 4)
 		var broken atomic.Bool
 		f.slowDown(0, time.Minute)
-		f.configure(3, func(_ context.Context, cfg *rounds.Config) { cfg.Work = crashingWork{cfg.Work, &broken} })
+		f.configure(3, func(_ context.Context, cfg *rounds.Config) { cfg.StudyWork = crashingWork{cfg.StudyWork, &broken} })
 		f.answerAll(f.propose(0, strings.Replace(endless, "20ms", "1s", 1)), 1, 2, 3)
 		time.Sleep(time.Second)
 

@@ -21,23 +21,23 @@ import (
 
 // hampered is work whose updates take time, or fail.
 type hampered struct {
-	rounds.Work
+	rounds.StudyWork
 	takes time.Duration
 	err   error
 }
 
-func (w hampered) Update(state []byte) (protocol.Vector, error) {
+func (w hampered) Update(state []byte, d rounds.Draw) (protocol.Vector, error) {
 	time.Sleep(w.takes)
 	if w.err != nil {
 		return nil, w.err
 	}
-	return w.Work.Update(state)
+	return w.StudyWork.Update(state, d)
 }
 
 func (f *federation) hamper(i int, takes time.Duration, err error) {
 	f.alter(i, func(s *Service) {
 		s.options.Rounds = func(ctx context.Context, _ string, cfg *rounds.Config) context.Context {
-			cfg.Work = hampered{cfg.Work, takes, err}
+			cfg.StudyWork = hampered{cfg.StudyWork, takes, err}
 			return ctx
 		}
 	})

@@ -35,11 +35,11 @@ func TestANodeCountsOnlyOnTheNoiseOfHonestMembers(t *testing.T) {
 		homes := nodetest.New(t, protocol.Thresholds{Parties: 6, Liars: 1})
 		homes.Simulate()
 		f := startFederation(t, homes)
-		works := make(chan rounds.Work, 6)
+		works := make(chan rounds.StudyWork, 6)
 		for i := range 6 {
 			f.addTable(i, 80)
 			f.configure(i, func(_ context.Context, cfg *rounds.Config) {
-				works <- cfg.Work
+				works <- cfg.StudyWork
 				cfg.Hooks.BeforeRound = func(ctx context.Context, _ uint64) error { <-ctx.Done(); return ctx.Err() }
 			})
 		}
@@ -71,7 +71,7 @@ func TestANodeCountsOnlyOnTheNoiseOfHonestMembers(t *testing.T) {
 }
 
 // countNoises returns on how many hospitals' noise a work with ε = 1 among six relies, or 0 if it asks for no noise.
-func countNoises(t *testing.T, work rounds.Work) int {
+func countNoises(t *testing.T, work rounds.StudyWork) int {
 	state, err := work.Start()
 	require.NoError(t, err)
 	if step, _, err := work.Next(state); err != nil || !step.Noisy {
@@ -84,12 +84,12 @@ func countNoises(t *testing.T, work rounds.Work) int {
 	case rounds.NoisyQuestions:
 		return w.Ask.Certain
 	case rounds.PrivateNetwork: // the number shows only in the scale of its update
-		update, err := w.UpdateSampled(state, [32]byte{})
+		update, err := w.Update(state, rounds.Draw{})
 		require.NoError(t, err)
 		for noises := 1; noises <= 6; noises++ {
 			reference, err := w.Network.Questions().WithSampling(privacy.Settings{Epsilon: 1, Delta: study.DefaultDelta, Noises: noises}, 6)
 			require.NoError(t, err)
-			if slices.Equal(reference.Add(analysis.Known{}, w.Rows, [32]byte{}), update) {
+			if slices.Equal(reference.Add(analysis.Known{}, w.Rows, [32]byte{}, 0), update) {
 				return noises
 			}
 		}
@@ -118,7 +118,7 @@ func TestOnlyAnApproverGetsTheSumsOfANode(t *testing.T) {
 				require.NoError(t, err)
 				hasSum := false
 				observe := func(p rounds.Progress) { hasSum = hasSum || p.Round > 0 || p.Finished != nil }
-				n, err := rounds.New(s.hospital, rounds.Config{Study: spec, Work: j.Work, Progress: observe})
+				n, err := rounds.New(s.hospital, rounds.Config{Study: spec, StudyWork: j.Work, Progress: observe})
 				require.NoError(t, err)
 
 				f.answerAll("pilot", 1, 2)

@@ -133,7 +133,8 @@ func (questions) brief(s *Study, m Members) Brief {
 	// Count the values of the first sum. WithSampling succeeds only for a network that trains by DP-SGD, whose sum differs.
 	numbers, steps := asked.Next(nil), asked.Rounds()
 	if network, err := s.WithSampling(asked, m.Thresholds); err == nil {
-		numbers = network.Next(nil)
+		first, _ := network.NextSum(nil) // a retired call has none
+		numbers = first.Length
 	} else if noisy, _ := s.Noisy(m.Thresholds); noisy != nil {
 		numbers, steps = noisy.Sums()
 	}

@@ -171,7 +171,7 @@ func TestFrozenTensorsAreComparedBeforeTheSumsOfPooled(t *testing.T) {
 			state, err := h.Start()
 			require.NoError(t, err)
 			if plan == private {
-				_, err = h.UpdateWithSurplus(state, [32]byte{}, 0)
+				_, err = h.UpdatePrivately(state, [32]byte{}, 0)
 			} else {
 				_, err = h.Update(state)
 			}

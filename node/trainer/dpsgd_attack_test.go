@@ -119,7 +119,7 @@ func TestNeighbouringTablesRevealTheSameUpToTheSensitivity(t *testing.T) {
 	var states [][]byte
 	var before []protocol.Vector
 	for range p.LastRound() + 1 {
-		v, err := first.UpdateSampled(state, [32]byte{})
+		v, err := first.UpdatePrivately(state, [32]byte{}, 0)
 		require.NoError(t, err)
 		states = append(states, state)
 		before = append(before, v)
@@ -135,7 +135,7 @@ func TestNeighbouringTablesRevealTheSameUpToTheSensitivity(t *testing.T) {
 		moved := map[string]float64{}
 		defer h.Close()
 		for round, state := range states {
-			v, err := h.UpdateSampled(state, [32]byte{})
+			v, err := h.UpdatePrivately(state, [32]byte{}, 0)
 			if err != nil || len(v) != len(before[round]) || !slices.Equal(v[:p.Parties], before[round][:p.Parties]) {
 				t.Fatalf("%s, round %d: the length, a flag or an error differs: %v\n%s", name, round, err, Last(s.log.Name(), 20))
 			}

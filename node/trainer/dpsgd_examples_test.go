@@ -32,14 +32,14 @@ func TestTheNodeCountsAndSamplesAScriptsOwnExamples(t *testing.T) {
 	withTable := func(cfg *Config) { cfg.layout = tableLayout{Test: strings.Repeat("0", 1000)} }
 	first := p.initialState(make([]byte, 16))
 
-	count, err := start(t, p, "a1", withTable).UpdateSampled(first, [32]byte{})
+	count, err := start(t, p, "a1", withTable).UpdatePrivately(first, [32]byte{}, 0)
 	require.NoError(t, err)
 	if got := p.dp.count.Decode(count[p.Parties]); !(math.Abs(got-70) <= 0.01) {
 		t.Errorf("the count is %v, want 70", got)
 	}
 
 	// Another trainer stands for a restart, after which the number has to come from the program again.
-	step, err := start(t, p, "a1", withTable).UpdateSampled(privateRound(t, p, first, 0, 1, 2, 3), [32]byte{})
+	step, err := start(t, p, "a1", withTable).UpdatePrivately(privateRound(t, p, first, 0, 1, 2, 3), [32]byte{}, 0)
 	require.NoError(t, err)
 	if got := p.dp.gradient.Decode(step[p.Parties]) / p.dp.Clip; !(math.Abs(got-70) <= 0.01) {
 		t.Errorf("the sample has %v examples, want 70", got)
@@ -56,7 +56,7 @@ func TestTheNodeCountsAndSamplesAScriptsOwnExamples(t *testing.T) {
 func TestALibraryThatCountsNoExamplesIsRefused(t *testing.T) {
 	for _, examples := range []int{0, maxPrivateExamples + 1} {
 		p := examplesPlan(t, map[string]any{"examples": examples})
-		_, err := start(t, p, "a1", nil).UpdateSampled(p.initialState(make([]byte, 16)), [32]byte{})
+		_, err := start(t, p, "a1", nil).UpdatePrivately(p.initialState(make([]byte, 16)), [32]byte{}, 0)
 		if err == nil || !strings.Contains(err.Error(), "does not count") {
 			t.Errorf("%d examples: got %v, want a refusal", examples, err)
 		}
@@ -69,13 +69,13 @@ func TestAPrivateTrainingWaitsWhileItsProgramFailsOnAllPatients(t *testing.T) {
 	h := start(t, p, "a1", nil)
 	counted := privateRound(t, p, p.initialState(make([]byte, 16)), 0, 1, 2, 3)
 
-	update, err := h.UpdateSampled(counted, [32]byte{})
+	update, err := h.UpdatePrivately(counted, [32]byte{}, 0)
 	if _, isOutage := errors.AsType[*health.OutageError](err); update != nil || !isOutage || !errors.Is(err, errFailsOnAll) {
 		t.Fatalf("got %d words and %v, want an outage", len(update), err)
 	}
 
 	require.NoError(t, os.WriteFile(data, nil, 0o600))
-	_, err = h.UpdateSampled(counted, [32]byte{})
+	_, err = h.UpdatePrivately(counted, [32]byte{}, 0)
 	require.NoError(t, err)
 }
 

@@ -77,7 +77,7 @@ func playRound(t *testing.T, state []byte, hospitals []*Trainer, round int) (tot
 	p := hospitals[0].Plan
 	for i, h := range hospitals {
 		if p.dp != nil {
-			v, err := h.UpdateSampled(state, [32]byte{byte(round), byte(i)})
+			v, err := h.UpdatePrivately(state, [32]byte{byte(round), byte(i)}, 0)
 			require.NoError(t, err)
 			total = addWithNoise(t, p, total, v, [32]byte{byte(round), byte(i), 1})
 			continue

@@ -54,7 +54,7 @@ func TestAPrivateUpdateIsRefusedWhereItsNoiseWouldBeWrong(t *testing.T) {
 		{private, Config{Number: 1, layout: straddling}, 0, "both training rows and test rows"},
 	} {
 		c.cfg.Folder = t.TempDir()
-		_, err := New(t.Context(), c.plan, c.cfg).UpdateWithSurplus(c.plan.initialState(make([]byte, 4*c.plan.Size())), [32]byte{}, c.surplus)
+		_, err := New(t.Context(), c.plan, c.cfg).UpdatePrivately(c.plan.initialState(make([]byte, 4*c.plan.Size())), [32]byte{}, c.surplus)
 		wantError(t, err, c.want)
 	}
 }

@@ -104,7 +104,7 @@ func TestAHelperInAPrivateSumRaisesTheNextMinimumAndNothingElse(t *testing.T) {
 	require.NoError(t, err)
 	_, blocks := plan.layout(s)
 
-	sum, err := helperOf(t, plan).UpdateSampled(first, [32]byte{})
+	sum, err := helperOf(t, plan).UpdatePrivately(first, [32]byte{}, 0)
 	require.NoError(t, err)
 	for number := 1; number <= 4; number++ {
 		v, err := encodeBlocks(blocks, &update{hospital: number, examples: 10_000})

@@ -104,7 +104,7 @@ func TestALibraryWithoutAVersionTrainsPrivatelyWithAWarning(t *testing.T) {
 		})
 		keep := t.TempDir()
 		h := start(t, plan, "a1", func(cfg *Config) { cfg.Keep = keep })
-		_, err := h.UpdateSampled(plan.initialState(nil), [32]byte{})
+		_, err := h.UpdatePrivately(plan.initialState(nil), [32]byte{}, 0)
 		require.NoError(t, err)
 
 		var report curve.Report

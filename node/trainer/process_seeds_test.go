@@ -55,7 +55,7 @@ func TestAProgramsBatchDependsOnTheSeed(t *testing.T) {
 
 	updates := map[string]bool{}
 	for i := range 4 {
-		update, err := h.UpdateSampled(state, secrecy.Seed(i))
+		update, err := h.UpdatePrivately(state, secrecy.Seed(i), 0)
 		require.NoError(t, err)
 		updates[fmt.Sprint(update)] = true
 	}

@@ -36,7 +36,7 @@ func (x *FedAvg) Follow(plan *trainer.Plan) {
 
 // Work starts a hospital's trainer, and returns its work with every answer and state recorded. Everything that may start or end the
 // program is called through run, which lets it leave virtual time.
-func (x *FedAvg) Work(p protocol.Party, cfg trainer.Config, run func(func())) rounds.Work {
+func (x *FedAvg) Work(p protocol.Party, cfg trainer.Config, run func(func())) rounds.StudyWork {
 	cfg.Trained = func(step int, examples int64, values []byte) { x.record(step, p, answer{examples, values}) }
 	w := recordedWork{plain: x, party: p, run: run}
 	run(func() { w.Trainer = trainer.New(context.Background(), x.plan, cfg) })
@@ -79,24 +79,8 @@ func (w recordedWork) Start() (state []byte, err error) {
 func (w recordedWork) Close() { w.run(w.External.Close) }
 
 // Update returns the program's part in a round.
-func (w recordedWork) Update(state []byte) (v protocol.Vector, err error) {
-	w.run(func() { v, err = w.External.Update(state) })
-	return w.noteFailure(v, err)
-}
-
-// UpdateSampled is Update with differential privacy.
-func (w recordedWork) UpdateSampled(state []byte, seed [32]byte) (v protocol.Vector, err error) {
-	w.run(func() { v, err = w.External.UpdateSampled(state, seed) })
-	return w.noteFailure(v, err)
-}
-
-// UpdateWithSurplus is UpdateSampled in a round above the study's smallest set.
-func (w recordedWork) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (v protocol.Vector, err error) {
-	w.run(func() { v, err = w.External.UpdateWithSurplus(state, seed, surplus) })
-	return w.noteFailure(v, err)
-}
-
-func (w recordedWork) noteFailure(v protocol.Vector, err error) (protocol.Vector, error) {
+func (w recordedWork) Update(state []byte, d rounds.Draw) (v protocol.Vector, err error) {
+	w.run(func() { v, err = w.External.Update(state, d) })
 	if err != nil && !errors.Is(err, context.Canceled) { // as from a killed hospital
 		w.plain.mu.Lock()
 		defer w.plain.mu.Unlock()
@@ -106,8 +90,8 @@ func (w recordedWork) noteFailure(v protocol.Vector, err error) (protocol.Vector
 }
 
 // Apply returns the state after a round.
-func (w recordedWork) Apply(state []byte, sum protocol.Vector) (next []byte, err error) {
-	w.run(func() { next, err = w.External.Apply(state, sum) })
+func (w recordedWork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) (next []byte, err error) {
+	w.run(func() { next, err = w.External.Apply(state, sum, included) })
 	w.plain.mu.Lock()
 	defer w.plain.mu.Unlock()
 	w.plain.last[w.party] = transition{state, next}

@@ -20,7 +20,7 @@ type Plain struct {
 	Names      []string             // of the hospitals
 	Identities []*identity.Identity // from which their noise is drawn; nil: derived from the study's seed
 	Sums       []*rounds.Sums       // of their jobs, whose tables enter those draws, too; nil: they have none
-	Work       func(protocol.Party) rounds.Work
+	Work       func(protocol.Party) rounds.StudyWork
 	Number     uint64 // of the round, on which samples of patients depend
 	Repeats    bool   // the round before it had no sum
 	Floor      int    // the smallest set that roster and study allow
@@ -31,14 +31,14 @@ func (c Plain) Round(state []byte, included []protocol.Party) (sum protocol.Vect
 	if sum, err = c.sum(state, included); err != nil {
 		return nil, nil, err
 	}
-	next, err = ApplyOver(c.Work(1), state, sum, included)
+	next, err = c.Work(1).Apply(state, sum, included)
 	return sum, next, err
 }
 
 // Unopened returns the state after a round without a sum. Its step is repeated, unless it is optional, as a vote is.
 func (c Plain) Unopened(state []byte) ([]byte, error) { return afterUnopened(c.Work(1), state) }
 
-func afterUnopened(w rounds.Work, state []byte) ([]byte, error) {
+func afterUnopened(w rounds.StudyWork, state []byte) ([]byte, error) {
 	step, _, err := w.Next(state)
 	if err != nil {
 		return state, err
@@ -48,20 +48,7 @@ func afterUnopened(w rounds.Work, state []byte) ([]byte, error) {
 	if paced.After(protocol.Outcome{Unopened: "no set"}, 0) == pacing.Retry {
 		return state, nil
 	}
-	return w.Apply(state, nil)
-}
-
-// setApplier is a Work whose next state depends on the hospitals in a sum, as that of [rounds.Questions] does.
-type setApplier interface {
-	ApplyOver(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error)
-}
-
-// ApplyOver applies a sum as a node does.
-func ApplyOver(w rounds.Work, state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
-	if w, needsSet := w.(setApplier); needsSet {
-		return w.ApplyOver(state, sum, included)
-	}
-	return w.Apply(state, sum)
+	return w.Apply(state, nil, nil)
 }
 
 // SumAt returns the sum of these hospitals' updates in the round that follows a state of a task's training.
@@ -115,32 +102,17 @@ func (c Plain) update(p protocol.Party, state []byte) (protocol.Vector, error) {
 		return nil, err
 	}
 
-	var table string
-	if c.Sums != nil && c.Sums[p-1] != nil { // a helper has none
-		if table, err = c.Sums[p-1].Content(); err != nil {
-			return nil, err
-		}
+	member := rounds.Contributor{StudyWork: work, Study: c.Study.Hash(), Key: c.identity(p)}
+	if c.Sums != nil {
+		member.Sums = c.Sums[p-1]
 	}
 
-	// Under DP-SGD the hospital draws its sample and its noise from its identity and the round, which is repeated here.
-	if _, samples := work.(rounds.PrivateNetwork); samples {
-		// A first attempt demands more hospitals than Floor, so that its sum needs less noise. A repeated round demands only Floor.
-		surplus := 0
-		if !c.Repeats {
-			surplus = step.Surplus(c.Floor)
-		}
-		return rounds.SampledUpdate(work, c.identity(p), rounds.SamplePurpose(c.Study.Hash(), c.Number, table), state, surplus)
+	// A first attempt demands more hospitals than Floor, so that its sum needs less noise. A repeated round demands only Floor.
+	surplus := 0
+	if !c.Repeats {
+		surplus = step.Surplus(c.Floor)
 	}
-
-	purpose := c.Study.Hash()
-	if _, asks := work.(rounds.NoisyQuestions); asks && table != "" {
-		purpose = rounds.NoisePurpose(purpose, table)
-	}
-	update, err := work.Update(state)
-	if err == nil && step.Noisy {
-		err = c.identity(p).AddNoise(purpose, state, update)
-	}
-	return update, err
+	return member.Update(step.Attempt(c.Number, state, surplus))
 }
 
 func (c Plain) identity(p protocol.Party) *identity.Identity {

@@ -154,25 +154,29 @@ func (r reading) sumPrivately(t *testing.T, tables []*table.Table, seed int, isA
 	n.SetSmallest(smallest)
 
 	known := analysis.Known{}
-	for place := -1; n.Next(known) > 0; {
-		number, _, _ := n.PrivateStep(known) // an error leaves no sum
+	for place := -1; ; {
+		next, _ := n.NextSum(known) // an error leaves no sum
+		if next.Length == 0 {
+			break
+		}
+		number := next.Number
 		if place > 0 || n.Questions().TrainingRound(known) > 0 {
 			place = max(0, place) + 1
 		}
 		present := slices.DeleteFunc(slices.Clone(tables), func(rows *table.Table) bool { return isAway != nil && isAway(rows, number, place) })
 
-		sum := make([]int64, n.Next(known))
+		sum := make([]int64, next.Length)
 		for _, rows := range present {
 			h := slices.Index(tables, rows)
-			words := n.For(1+h, sha256.Sum256(fmt.Append(nil, seed, h))).AddWithSurplus(known, rows, [32]byte{}, len(present)-smallest)
-			if n.NeedsNoise(known) {
+			words := n.For(1+h, sha256.Sum256(fmt.Append(nil, seed, h))).Add(known, rows, [32]byte{}, len(present)-smallest)
+			if !next.HasOwnNoise {
 				privacy.AddNoise(words, sha256.Sum256(fmt.Append(nil, seed, number, h, r.header)))
 			}
 			for i, word := range words {
 				sum[i] += word
 			}
 		}
-		known, err = n.Take(known, sum)
+		known, err = n.Take(known, sum, 0)
 		require.NoError(t, err)
 	}
 	return n.Questions(), known

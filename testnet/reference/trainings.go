@@ -34,7 +34,7 @@ func (t *Trainings) Watch(party protocol.Party, cfg *rounds.Config) {
 		}
 	}
 
-	cfg.Work = rounds.Evaluating(cfg.Work, func(question int, p curve.Point) {
+	cfg.StudyWork = rounds.Evaluating(cfg.StudyWork, func(question int, p curve.Point) {
 		t.mu.Lock()
 		defer t.mu.Unlock()
 

@@ -13,7 +13,7 @@ import (
 
 // WatchTraining makes a node call note whenever it comes to a round of training, before the hooks of that round.
 func WatchTraining(cfg *rounds.Config, note func(round uint64)) {
-	work := cfg.Work
+	work := cfg.StudyWork
 	_, isTask := work.(rounds.Training) // which leaves Step.Trains unset
 
 	reached := cfg.Reached

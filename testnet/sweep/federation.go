@@ -55,7 +55,7 @@ type Hospital struct {
 // Learner is one kind of study. It serves a single run, and is not safe for concurrent use.
 type Learner interface {
 	// Work returns a hospital's part in the rounds. Party 0 stands for what all share: its Work only describes steps and applies sums.
-	Work(p protocol.Party) rounds.Work
+	Work(p protocol.Party) rounds.StudyWork
 	// Observe is called with every state. It returns the scores of the state's latest model if they are cheap, and otherwise nil.
 	Observe(state []byte) *Scores
 	// Result scores the model that a finished study keeps. It returns nil if the study trains none.

@@ -55,7 +55,7 @@ func (p *Program) trainer(party protocol.Party) *trainer.Trainer {
 }
 
 // Work returns a hospital's trainer, whose errors have the program's last output. One person holds all tables here, and may read it.
-func (p *Program) Work(party protocol.Party) rounds.Work {
+func (p *Program) Work(party protocol.Party) rounds.StudyWork {
 	explain := func(_ []byte, compute func() (protocol.Vector, error)) (protocol.Vector, error) {
 		update, err := compute()
 		if err != nil {
@@ -63,7 +63,7 @@ func (p *Program) Work(party protocol.Party) rounds.Work {
 		}
 		return update, nil
 	}
-	return programWork{rounds.External{Trainer: p.trainer(party)}, explain}
+	return intercepted{lastingProgram{rounds.External{Trainer: p.trainer(party)}}, explain}
 }
 
 // These limit the points of a program's learning curve, each of which costs an evaluation at every hospital.

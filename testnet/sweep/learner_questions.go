@@ -22,7 +22,7 @@ const (
 type Questions struct {
 	LiftsRules bool // the hospitals have lifted the disclosure rules, so a refusal does not suggest that
 
-	works   []rounds.Work // of each member
+	works   []rounds.StudyWork // of each member
 	ask     analysis.Together
 	tables  []*table.Table
 	network int             // its index among the questions, or −1
@@ -30,7 +30,7 @@ type Questions struct {
 }
 
 // NewQuestions returns the Learner of the work that the members' nodes would do.
-func NewQuestions(works []rounds.Work) *Questions {
+func NewQuestions(works []rounds.StudyWork) *Questions {
 	q := &Questions{works: works, scores: map[int]*Scores{}}
 	for _, w := range works {
 		_, rows := rounds.NetworkInput(w)
@@ -44,7 +44,7 @@ func NewQuestions(works []rounds.Work) *Questions {
 }
 
 // Work returns a hospital's part in the questions.
-func (q *Questions) Work(p protocol.Party) rounds.Work {
+func (q *Questions) Work(p protocol.Party) rounds.StudyWork {
 	w := q.works[max(p, 1)-1]
 	if exact, is := w.(rounds.Questions); is {
 		return rounds.Questions{Ask: q.ask, Rows: exact.Rows, Self: p, Hospitals: exact.Hospitals, Helpers: exact.Helpers}

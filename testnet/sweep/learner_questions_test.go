@@ -11,7 +11,7 @@ import (
 )
 
 func exactQuestions(ask analysis.Together, tables []*table.Table) *Questions {
-	var works []rounds.Work
+	var works []rounds.StudyWork
 	for _, rows := range tables {
 		works = append(works, rounds.Questions{Ask: ask, Rows: rows, Hospitals: len(tables)})
 	}

@@ -16,7 +16,7 @@ type Task struct {
 }
 
 // Work returns a hospital's training on its own rows.
-func (t Task) Work(p protocol.Party) rounds.Work {
+func (t Task) Work(p protocol.Party) rounds.StudyWork {
 	split := t.Splits[max(p, 1)-1]
 	return rounds.Training{Program: t.Program, Train: split.Train, Test: split.Test}
 }

@@ -33,7 +33,7 @@ const (
 type nodeRun struct {
 	members  []rig.Member
 	roster   *roster.Roster
-	works    []rounds.Work
+	works    []rounds.StudyWork
 	realTime *rig.RealTime
 
 	mu sync.Mutex // guards all below
@@ -166,10 +166,10 @@ func (n *nodeRun) injectAbsences(ctx context.Context, h *node.Hospital) {
 // at a time.
 func (n *nodeRun) join(ctx context.Context, h *node.Hospital) (*rounds.Node, error) {
 	part, err := rounds.New(h, rounds.Config{
-		Study:    n.Study,
-		Paillier: n.Key.Of(h.Self),
-		Work:     n.pacedWork(ctx, h.Self),
-		Progress: func(p rounds.Progress) { n.record(ctx, h.Self, p) },
+		Study:     n.Study,
+		Paillier:  n.Key.Of(h.Self),
+		StudyWork: n.pacedWork(ctx, h.Self),
+		Progress:  func(p rounds.Progress) { n.record(ctx, h.Self, p) },
 		Hooks: rounds.Hooks{BeforeRound: func(ctx context.Context, _ uint64) error {
 			clock.Sleep(ctx, time.Until(n.began))
 			return ctx.Err()
@@ -195,9 +195,9 @@ func (n *nodeRun) fail(ctx context.Context, h *node.Hospital, err error) {
 }
 
 // pacedWork returns a hospital's Work, whose steps take their time on the virtual clock.
-func (n *nodeRun) pacedWork(ctx context.Context, p protocol.Party) rounds.Work {
+func (n *nodeRun) pacedWork(ctx context.Context, p protocol.Party) rounds.StudyWork {
 	work := n.works[p-1]
-	return intercept(work, func(state []byte, compute func() (protocol.Vector, error)) (update protocol.Vector, err error) {
+	return intercepted{work, func(state []byte, compute func() (protocol.Vector, error)) (update protocol.Vector, err error) {
 		step, _, err := work.Next(state)
 		if err != nil {
 			return nil, err
@@ -209,7 +209,7 @@ func (n *nodeRun) pacedWork(ctx context.Context, p protocol.Party) rounds.Work {
 		}
 		n.realTime.Do(func() { update, err = compute() })
 		return update, err
-	})
+	}}
 }
 
 // record notes a node's report. The shared state follows the nodes' sums, and they must end in it.

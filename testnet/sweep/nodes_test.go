@@ -99,25 +99,25 @@ type sumRecorder struct {
 }
 
 type recordedWork struct {
-	rounds.Work
+	rounds.StudyWork
 	recorder *sumRecorder
 }
 
-func (r *sumRecorder) Work(p protocol.Party) rounds.Work {
+func (r *sumRecorder) Work(p protocol.Party) rounds.StudyWork {
 	if p == 0 {
 		return recordedWork{r.Learner.Work(0), r}
 	}
 	return r.Learner.Work(p)
 }
 
-func (w recordedWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+func (w recordedWork) Apply(state []byte, sum protocol.Vector, included []protocol.Party) ([]byte, error) {
 	if step, _, _ := w.Next(state); step.Trains > 0 {
 		w.recorder.sum = nil
 		for _, x := range sum[10 : len(sum)-10] { // without the counts, which are far larger
 			w.recorder.sum = append(w.recorder.sum, float64(x))
 		}
 	}
-	return w.Work.Apply(state, sum)
+	return w.StudyWork.Apply(state, sum, included)
 }
 
 // privateNetwork returns five hospitals that train some 5,000 weights by DP-SGD, with far more noise than signal.
@@ -136,7 +136,7 @@ analysis = {net = "nnet(disease ~ age + chol + thalach, hidden = 1000, rounds = 
 
 	network, err := f.Study.WithSampling(f.Study.Questions(), f.Thresholds)
 	require.NoError(t, err)
-	var works []rounds.Work
+	var works []rounds.StudyWork
 	for i, rows := range c.Tables {
 		works = append(works, rounds.PrivateNetwork{Network: network.For(i+1, [32]byte{}), Rows: rows})
 	}

@@ -10,7 +10,6 @@ import (
 	"consilium/protocol"
 	"consilium/protocol/pacing"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/reference"
 )
 
 // replica is the state that all hospitals of a run share. Every node holds the same bytes, so the simulation keeps them once, and
@@ -97,13 +96,14 @@ func (r *replica) attempt(p protocol.Party) (protocol.Vector, error) {
 		return nil, err
 	}
 	if !at.step.Noisy {
-		return r.Learner.Work(p).Update(r.state)
+		return r.Learner.Work(p).Update(r.state, rounds.Draw{})
 	}
 
 	smallest := func(tries int) int {
 		return at.step.RoundConfig(r.Study, r.Thresholds, tries).Description.SmallestSet()
 	}
-	return r.noisyUpdate(p, r.running(), r.state, smallest(at.tries)-smallest(1)) // a retry has no surplus
+	member := rounds.Contributor{StudyWork: r.Learner.Work(p), Study: r.Study.Hash(), Key: r.noiseKey(p)}
+	return member.Update(at.step.Attempt(r.running(), r.state, smallest(at.tries)-smallest(1))) // a retry has no surplus
 }
 
 // roundConfig returns the configuration that a node's driver gives a round.
@@ -150,7 +150,7 @@ func (r *replica) goesOn(round uint64, sum protocol.Vector, included protocol.Se
 // apply returns what follows from the sum of the running round.
 func (r *replica) apply(sum protocol.Vector, included []protocol.Party) *outcome {
 	if r.following == nil {
-		r.following = r.after(reference.ApplyOver(r.Learner.Work(0), r.state, sum, included))
+		r.following = r.after(r.Learner.Work(0).Apply(r.state, sum, included))
 	}
 	return r.following
 }

@@ -48,22 +48,6 @@ func (f *Federation) processorSeconds(step rounds.Step) float64 {
 	}.Seconds()
 }
 
-// noisyUpdate returns a simulated hospital's update with its share of the noise, as a node computes it. surplus is the number of
-// hospitals that the round demands beyond the study's smallest set.
-func (f *Federation) noisyUpdate(p protocol.Party, round uint64, state []byte, surplus int) (protocol.Vector, error) {
-	work := f.Learner.Work(p)
-	switch work.(type) {
-	case rounds.PrivateNetwork, programWork:
-		return rounds.SampledUpdate(work, f.noiseKey(p), rounds.SamplePurpose(f.Study.Hash(), round, ""), state, surplus)
-	}
-
-	update, err := work.Update(state)
-	if err != nil {
-		return nil, err
-	}
-	return update, f.noiseKey(p).AddNoise(f.Study.Hash(), state, update)
-}
-
 // noiseKey returns the key from which a simulated hospital draws its samples and its noise. It follows from the run's seed, and so
 // protects nothing. No node can be given it: a node draws from the identity in its home, which [RunNodes] generates at random.
 func (f *Federation) noiseKey(p protocol.Party) *identity.Identity {
@@ -74,67 +58,20 @@ func (f *Federation) noiseKey(p protocol.Party) *identity.Identity {
 	return identity.FromKey(ed25519.NewKeyFromSeed(seed[:]))
 }
 
-// interceptor is called in place of the function that computes an update.
-type interceptor func(state []byte, compute func() (protocol.Vector, error)) (protocol.Vector, error)
-
-// intercept returns a Work whose updates pass through around. A node treats the kinds of Work differently, so each has its own wrapper.
-func intercept(w rounds.Work, around interceptor) rounds.Work {
-	switch w := w.(type) {
-	case rounds.Questions:
-		w.Once = around
-		return w
-	case rounds.PrivateNetwork:
-		return interceptedNetwork{w, around}
-	case programWork:
-		return programWork{w.External, func(state []byte, compute func() (protocol.Vector, error)) (protocol.Vector, error) {
-			return around(state, func() (protocol.Vector, error) { return w.around(state, compute) })
-		}}
-	}
-	return interceptedWork{w, around}
+// intercepted is a hospital's work, whose updates pass through around.
+type intercepted struct {
+	rounds.StudyWork
+	around func(state []byte, compute func() (protocol.Vector, error)) (protocol.Vector, error)
 }
 
-type interceptedWork struct {
-	rounds.Work
-	around interceptor
+func (w intercepted) Update(state []byte, d rounds.Draw) (protocol.Vector, error) {
+	return w.around(state, func() (protocol.Vector, error) { return w.StudyWork.Update(state, d) })
 }
 
-func (w interceptedWork) Update(state []byte) (protocol.Vector, error) {
-	return w.around(state, func() (protocol.Vector, error) { return w.Work.Update(state) })
-}
+// lastingProgram is a hospital's program that the last sum does not end, since it scores the models afterwards. Nor can a node close it
+// through [intercepted].
+type lastingProgram struct{ rounds.External }
 
-type interceptedNetwork struct {
-	rounds.PrivateNetwork
-	around interceptor
-}
-
-func (w interceptedNetwork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error) {
-	return w.UpdateWithSurplus(state, seed, 0)
-}
-
-func (w interceptedNetwork) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error) {
-	return w.around(state, func() (protocol.Vector, error) { return w.PrivateNetwork.UpdateWithSurplus(state, seed, surplus) })
-}
-
-// programWork is a hospital's program. Neither the last sum nor Close ends it, since it scores the models afterwards.
-type programWork struct {
-	rounds.External
-	around interceptor
-}
-
-func (w programWork) Update(state []byte) (protocol.Vector, error) {
-	return w.around(state, func() (protocol.Vector, error) { return w.External.Update(state) })
-}
-
-func (w programWork) UpdateSampled(state []byte, seed [32]byte) (protocol.Vector, error) {
-	return w.UpdateWithSurplus(state, seed, 0)
-}
-
-func (w programWork) UpdateWithSurplus(state []byte, seed [32]byte, surplus int) (protocol.Vector, error) {
-	return w.around(state, func() (protocol.Vector, error) { return w.External.UpdateWithSurplus(state, seed, surplus) })
-}
-
-func (w programWork) Apply(state []byte, sum protocol.Vector) ([]byte, error) {
+func (w lastingProgram) Apply(state []byte, sum protocol.Vector, _ []protocol.Party) ([]byte, error) {
 	return w.Plan.Apply(state, sum)
 }
-
-func (programWork) Close() {}

@@ -17,7 +17,7 @@ import (
 // TrainAlone trains the copy that a program asks for by alone=True, given the study's final state. start prepares the program. The
 // result is for RecordAlone, also after a failure, which is logged and not retried. It is nil if no copy is due, if ctx has ended, or
 // if the program has not started, so that the copy stays due.
-func (s Source) TrainAlone(ctx context.Context, state []byte, start func(context.Context) (rounds.Work, error), log *slog.Logger) *curve.Own {
+func (s Source) TrainAlone(ctx context.Context, state []byte, start func(context.Context) (rounds.StudyWork, error), log *slog.Logger) *curve.Own {
 	if s.Study.Kind() != study.Program {
 		return nil
 	}

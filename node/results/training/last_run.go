@@ -15,7 +15,7 @@ import (
 // RunScript lets a script run to its end with the study's final state, if that is due. start prepares the program. It reports whether
 // the caller has to call [Source.RecordLastRun], after it has written the results again. A failure is a remark in these results. A script
 // that has failed by itself is not run again, whereas one that has not started stays due.
-func (s Source) RunScript(ctx context.Context, state []byte, start func(context.Context) (rounds.Work, error), log *slog.Logger) bool {
+func (s Source) RunScript(ctx context.Context, state []byte, start func(context.Context) (rounds.StudyWork, error), log *slog.Logger) bool {
 	if !lastrun.IsDue(s.dir()) {
 		return false
 	}

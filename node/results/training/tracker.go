@@ -36,7 +36,7 @@ func pause(stateSize int, took, age time.Duration) time.Duration {
 type Tracker struct {
 	Source
 	hospital  *node.Hospital
-	work      rounds.Work
+	work      rounds.StudyWork
 	takesPart func(protocol.Party) bool // nil: all do
 	changed   chan struct{}
 	stop      context.CancelFunc
@@ -55,7 +55,7 @@ func Track(h *node.Hospital, cfg *rounds.Config, write func(Snapshot) error) *Tr
 	t := &Tracker{
 		Source:    Source{Home: h.Home, Roster: h.Roster, Self: h.Self, Study: cfg.Study},
 		hospital:  h,
-		work:      cfg.Work,
+		work:      cfg.StudyWork,
 		takesPart: cfg.TakesPart,
 		changed:   make(chan struct{}, 1),
 		stop:      stop,
@@ -72,7 +72,7 @@ func Track(h *node.Hospital, cfg *rounds.Config, write func(Snapshot) error) *Tr
 		t.observe(p)
 		progress(p)
 	}
-	cfg.Work = rounds.Evaluating(cfg.Work, func(question int, p curve.Point) { t.note(entry{Question: question, Point: &p}) })
+	cfg.StudyWork = rounds.Evaluating(cfg.StudyWork, func(question int, p curve.Point) { t.note(entry{Question: question, Point: &p}) })
 
 	go func() {
 		defer close(t.done)

@@ -3,7 +3,6 @@ package daemon
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
 	"math"
@@ -203,13 +202,13 @@ func (f *federation) addAuditedTables(seed uint64, hasTimes bool) (neighbour str
 func (a *epsilonAudit) add(f *federation, configs map[*member]rounds.Config, neighbour *table.Table, r auditedRound) {
 	var known analysis.Known
 	require.NoError(f.t, known.UnmarshalBinary(r.state))
-	workOf := func(i int) rounds.PrivateNetwork { return configs[f.members[i]].Work.(rounds.PrivateNetwork) }
+	workOf := func(i int) rounds.PrivateNetwork { return configs[f.members[i]].StudyWork.(rounds.PrivateNetwork) }
 	exactly := func(w rounds.PrivateNetwork, surplus int) []int64 {
-		return w.Network.AddWithSurplus(known, w.Rows, [32]byte{}, surplus)
+		return w.Network.Add(known, w.Rows, [32]byte{}, surplus)
 	}
 
 	// The nominations have no noise to measure. TestNominationsCostNoMoreThanTheirShare audits their threshold.
-	if !workOf(0).Network.NeedsNoise(known) {
+	if sum, _ := workOf(0).Network.NextSum(known); sum.HasOwnNoise {
 		var slots []byte
 		for _, word := range r.Sum[1:] {
 			slots = binary.BigEndian.AppendUint32(slots, uint32(word))
@@ -229,11 +228,11 @@ func (a *epsilonAudit) add(f *federation, configs map[*member]rounds.Config, nei
 		surplus = 1
 	}
 
-	own, _ := tables.Latest(f.members[0].dir)
-	file, err := os.ReadFile(own.Rows())
+	step, _, err := workOf(0).Next(r.state)
 	require.NoError(f.t, err)
-	purpose := rounds.SamplePurpose(configs[f.members[0]].Study.Hash(), r.Round, fmt.Sprintf("%x", sha256.Sum256(file)))
-	subtracted, err := rounds.SampledUpdate(workOf(0), f.network.Identities[0], purpose, r.state, surplus)
+	own := configs[f.members[0]]
+	attacker := rounds.Contributor{StudyWork: workOf(0), Study: own.Study.Hash(), Key: f.network.Identities[0], Sums: own.Sums}
+	subtracted, err := attacker.Update(step.Attempt(r.Round, r.state, surplus))
 	require.NoError(f.t, err)
 	for _, party := range protocol.NewSet(r.Included...).Minus(protocol.NewSet(1)).Parties() {
 		for j, word := range exactly(workOf(int(party)-1), surplus) {

@@ -1,16 +1,11 @@
 package nnet
 
 import (
-	"cmp"
-	"fmt"
-	"math"
 	"slices"
 
 	"consilium/model/analysis/internal/adaptive"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/rcall"
-	"consilium/model/privacy"
-	"consilium/model/table"
 )
 
 // With adaptive = TRUE a private network needs no ranges and holds nobody back. Package adaptive fits it from beginning to end.
@@ -110,22 +105,6 @@ func (n Network) sumNumber(state engine.State, f adaptive.Fit) int {
 	return f.Number
 }
 
-// adaptivePosition is Position for adaptive = TRUE.
-func (p *Private) adaptivePosition(state engine.State, lastSet int) (number, _ int, err error) {
-	f, err := p.loadFit(state)
-	if err != nil {
-		return 0, 0, err
-	}
-	if p.Retired != nil && p.sumNumber(state, f) > 0 {
-		return 0, 0, p.Retired
-	}
-
-	if f.Number == 1 { // the start has waited for all, so the count expects them
-		lastSet = p.Hospitals
-	}
-	return cmp.Or(p.sumNumber(state, f), p.Sums()+1), lastSet, nil
-}
-
 // adaptivePhase is phase for adaptive = TRUE.
 func (n Network) adaptivePhase(state engine.State) trainingPhase {
 	f, err := n.loadFit(state)
@@ -142,83 +121,4 @@ func (n Network) adaptivePhase(state engine.State) trainingPhase {
 		return phaseStep
 	}
 	return phaseEvaluate
-}
-
-// calibrateAdaptive returns a mechanism without steps of DP-SGD, whose Setup has all of ρ.
-func (n Network) calibrateAdaptive(s privacy.Settings) (*privacy.SGD, error) {
-	if n.isLayered() {
-		return n.calibrateLayers(s)
-	}
-	s.Setup = 1
-	return &privacy.SGD{Settings: s, Charge: privacy.Charge{Rho: privacy.Rho(s.Epsilon, s.Delta)}}, nil
-}
-
-// sumScale returns the scale of the sum with a number and a length, which clips to a norm of 1.
-func (p *Private) sumScale(number, length int) (privacy.Scale, error) {
-	part := *p.Mechanism
-	part.Charge.Rho = float64(part.Charge.Rho*p.Adaptive.Share(number)) / part.Setup
-	return part.SetupScale(length, 1)
-}
-
-// setAdaptiveScales makes sure that every sum has a scale at its largest length. p.setup gets the usual length and the largest
-// sensitivity of the sums, and serves only Longest and Limit.
-func (p *Private) setAdaptiveScales() error {
-	for number := 1; number <= p.Sums(); number++ {
-		scale, err := p.sumScale(number, p.Adaptive.MaxLength(number))
-		if err != nil && p.Retired == nil { // a stored study has had other shares, and must stay readable
-			return fmt.Errorf("epsilon = %v is too small for so many inputs and levels: raise it, or take fewer", p.Mechanism.Epsilon)
-		}
-		p.setup.Sensitivity = max(p.setup.Sensitivity, scale.Sensitivity)
-	}
-	p.setup.Length = p.Adaptive.UsualLength()
-	return nil
-}
-
-// MinPatients returns the fewest patients with whom an adaptive training goes on after its count, if all hospitals attend.
-func (p *Private) MinPatients() float64 {
-	count, _ := p.withSurplus(p.Spare).sumScale(1, p.Adaptive.MaxLength(1)) // setAdaptiveScales has made this scale
-	return p.Adaptive.RequiredPatients(count.Noise(p.Hospitals))
-}
-
-// adaptiveBlocks is blocks for adaptive = TRUE. The scales cannot fail, since no sum is longer than setAdaptiveScales has assumed.
-func (p *Private) adaptiveBlocks(state engine.State) []block {
-	f, err := p.loadFit(state)
-	if err != nil || f.Done() || p.Retired != nil {
-		return nil
-	}
-	if f.Nominates() {
-		return []block{p.nominationsBlock(f)}
-	}
-	return []block{p.fitBlock(f)}
-}
-
-// fitBlock is the next sum of the fit. Its scale depends on the state only through the sum's number and length.
-func (p *Private) fitBlock(f adaptive.Fit) block {
-	f.Cache = p.Cache
-	sum := f.Next()
-	scale, _ := p.sumScale(f.Number, sum.Length)
-
-	add := func(total []float64, rows, _ *table.Table, _ [32]byte) {
-		sum.EachPatient(rows, func(vector []float64) { scale.Add(total, vector) })
-	}
-
-	apply := func(state engine.State, words []int64, hospitals int) engine.State {
-		values := make([]float64, len(words))
-		for i, word := range words {
-			values[i] = scale.Decode(word)
-		}
-		next := sum.Learn(values, scale.Noise(hospitals), adaptive.Attendance{Hospitals: hospitals - p.Helping, IsWhole: hospitals == p.Hospitals})
-
-		patients := math.Round(next.Patients())
-		state = next.StoreIn(state).With(engine.KeyRows, patients).With(engine.KeyStrata, float64(next.Hospitals()))
-		switch {
-		case f.Step() > 0:
-			return withNextRound(state, float64(f.Step()), patients, float64(hospitals-p.Helping))
-		case next.Step() == 1:
-			return state.With(keyRound, 1)
-		}
-		return state
-	}
-
-	return block{scale: scale, add: add, apply: apply}
 }

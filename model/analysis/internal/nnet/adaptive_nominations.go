@@ -2,11 +2,9 @@ package nnet
 
 import (
 	"encoding/binary"
-	"math"
 	"slices"
 
 	"consilium/model/analysis/internal/adaptive"
-	"consilium/model/analysis/internal/engine"
 	"consilium/model/privacy"
 	"consilium/model/table"
 )
@@ -19,15 +17,9 @@ const (
 	slotWords    = slotBytes / bytesPerWord
 )
 
-// Nominator is the member that trains. The zero value nominates nothing.
-type Nominator struct {
-	Member int // from 1
-	Secret [32]byte
-}
-
 // Nominations returns the texts that a hospital publishes, by input: see [adaptive.Problem.Nominate].
 func (n Network) Nominations(usable *table.Table, g privacy.Guarantee, secret *[32]byte) map[string][]string {
-	if n.Adaptive == nil || n.Retired != nil {
+	if n.Retired != nil {
 		return nil
 	}
 
@@ -50,44 +42,26 @@ func (n Network) fillSlot(usable *table.Table, g privacy.Guarantee, secret *[32]
 	return append(slot, make([]byte, slotBytes-len(slot))...)
 }
 
-// NeedsNoise reports whether the next sum is any but that of the nominations.
-func (p *Private) NeedsNoise(state engine.State) bool {
-	return !slices.ContainsFunc(p.blocks(state), func(b block) bool { return b.words != nil })
+// nominate returns the words of all slots, of which only this member's is filled.
+func (t *Fitting) nominate(usable *table.Table) []int64 {
+	all := make([]int64, t.hospitals*slotWords)
+	if t.member > 0 {
+		slot := t.network.fillSlot(usable, privacy.Guarantee{Epsilon: t.mechanism.Epsilon, Delta: t.mechanism.Delta}, &t.secret)
+		for i := range slotWords {
+			all[(t.member-1)*slotWords+i] = int64(binary.BigEndian.Uint32(slot[i*bytesPerWord:]))
+		}
+	}
+	return all
 }
 
-// nominationsLimit returns the largest word of a slot, or 0 for a training without nominations.
-func (p *Private) nominationsLimit() int64 {
-	if p.Adaptive == nil || p.Retired != nil {
-		return 0
-	}
-	return math.MaxUint32
-}
-
-func (p *Private) nominationsBlock(f adaptive.Fit) block {
-	length := p.Hospitals * slotWords
-
-	words := func(rows *table.Table) []int64 {
-		all := make([]int64, length)
-		if own := p.Nominator; own.Member > 0 {
-			slot := p.fillSlot(rows, privacy.Guarantee{Epsilon: p.Mechanism.Epsilon, Delta: p.Mechanism.Delta}, &own.Secret)
-			for i := range slotWords {
-				all[(own.Member-1)*slotWords+i] = int64(binary.BigEndian.Uint32(slot[i*bytesPerWord:]))
-			}
+// parseSlots returns each member's nominations.
+func parseSlots(sum []int64) (lists [][]adaptive.Nomination) {
+	for own := range slices.Chunk(sum, slotWords) {
+		var slot []byte
+		for _, word := range own {
+			slot = binary.BigEndian.AppendUint32(slot, uint32(word))
 		}
-		return all
+		lists = append(lists, adaptive.ParseNominations(slot))
 	}
-
-	apply := func(state engine.State, sum []int64, _ int) engine.State {
-		var lists [][]adaptive.Nomination
-		for own := range slices.Chunk(sum, slotWords) {
-			var slot []byte
-			for _, word := range own {
-				slot = binary.BigEndian.AppendUint32(slot, uint32(word))
-			}
-			lists = append(lists, adaptive.ParseNominations(slot))
-		}
-		return f.WithLevels(lists).StoreIn(state)
-	}
-
-	return block{scale: privacy.Scale{Length: length}, words: words, apply: apply}
+	return lists
 }

@@ -12,7 +12,7 @@
 // input. docs/design/leaks.md says what a member can compute from these sums.
 //
 // With reveal = "answer" the rounds run on secret shares, and neither gradients nor intermediate weights are revealed. With
-// differential privacy, [Private] trains by DP-SGD, and reveals noisy sums only.
+// differential privacy, a [Training] takes its place, and reveals noisy sums only.
 //
 // # L-BFGS with carried gradients
 //

@@ -6,24 +6,18 @@ import (
 	"slices"
 
 	"consilium/model"
-	"consilium/model/analysis/internal/adaptive"
 	"consilium/model/analysis/internal/engine"
 	"consilium/model/analysis/internal/fit"
 	"consilium/model/privacy"
 	"consilium/model/table"
 )
 
-// Private trains a network by DP-SGD, or as adaptive.go describes. It takes the place of [Network.Step], and keeps its state under the
-// same keys, so that its curve, models and answer are read as those of any other. Every number in that state is a function of noisy sums.
+// Private is the [Training] by DP-SGD. It keeps its state under the keys of [Network.Step], so that its curve, models and answer are read
+// as those of any other network.
 type Private struct {
 	Network
-	Mechanism *privacy.SGD
-	Hospitals int // in the federation
-	Spare     int // how many of them the smallest set lacks, for which Mechanism is calibrated
-	Helping   int // how many of those in the sum that is taken have no patients, and have only added noise
-
-	Nominator Nominator
-	Cache     *adaptive.RowCache // of the same member
+	federation
+	helping int // how many hospitals in the sum that is taken have no patients
 
 	setup, gradient privacy.Scale
 	metrics, risks  privacy.Metrics
@@ -38,35 +32,21 @@ const (
 	maxLoss = 5
 )
 
-// Calibrate finds the noise of a network that was read with differential privacy. The settings give ε, δ and the number of noises.
-func (n Network) Calibrate(s privacy.Settings, hospitals int) (_ *Private, err error) {
-	p := &Private{Network: n, Hospitals: hospitals}
-	if n.Adaptive != nil {
-		p.Mechanism, err = n.calibrateAdaptive(s)
-	} else {
-		s.Rounds = n.Rounds
-		s.Sampling = n.sampling
-		s.Clip = n.clip
-		s.Setup = setupShare
-		p.Mechanism, err = privacy.Calibrate(s)
+func (n Network) newPrivate(s privacy.Settings, hospitals int) (p *Private, err error) {
+	p = &Private{Network: n, hospitals: hospitals}
+	s.Rounds, s.Sampling, s.Clip, s.Setup = n.Rounds, n.sampling, n.clip, setupShare
+	if p.mechanism, err = privacy.Calibrate(s); err != nil {
+		return p, err
 	}
-	if err != nil {
-		return nil, err
-	}
-
 	return p, p.setScales()
 }
 
 // setScales derives the scales of all sums from the mechanism.
 func (p *Private) setScales() (err error) {
-	if p.Adaptive != nil {
-		return p.setAdaptiveScales()
-	}
-
-	if p.setup, err = p.Mechanism.SetupScale(p.setupSize()); err != nil {
+	if p.setup, err = p.mechanism.SetupScale(p.setupSize()); err != nil {
 		return err
 	}
-	if p.gradient, err = p.Mechanism.GradientScale(p.shape.Size()); err != nil {
+	if p.gradient, err = p.mechanism.GradientScale(p.shape.Size()); err != nil {
 		return err
 	}
 
@@ -76,10 +56,10 @@ func (p *Private) setScales() (err error) {
 		second[1] = 2 * maxLoss
 	}
 	// Both kinds of test sums are scaled for the budget that they share: maxEvaluations sums of metrics, and one of risks.
-	if p.metrics, err = p.Mechanism.Metrics([][2]float64{{0, maxLoss}, second}, maxEvaluations+1); err != nil {
+	if p.metrics, err = p.mechanism.Metrics([][2]float64{{0, maxLoss}, second}, maxEvaluations+1); err != nil {
 		return err
 	}
-	p.risks, err = p.Mechanism.Metrics([][2]float64{{0, 1}, {0, 1}}, maxEvaluations+1)
+	p.risks, err = p.mechanism.Metrics([][2]float64{{0, 1}, {0, 1}}, maxEvaluations+1)
 	return err
 }
 
@@ -107,18 +87,12 @@ type block struct {
 	scale privacy.Scale
 	// add adds the vectors of a hospital's patients to sum.
 	add func(sum []float64, train, test *table.Table, seed [32]byte)
-	// words, unless nil, takes the place of add. It returns words that have their own noise, and must get no other.
-	words func(rows *table.Table) []int64
 	// apply returns the state after the noisy sum of so many hospitals.
 	apply func(state engine.State, sum []int64, hospitals int) engine.State
 }
 
 // blocks returns the parts of the next sum, or nil at the end. They do not depend on any hospital's patients.
 func (p *Private) blocks(state engine.State) []block {
-	if p.Adaptive != nil {
-		return p.adaptiveBlocks(state)
-	}
-
 	switch p.phase(state) {
 	case phaseScales:
 		return []block{p.setupBlock()}
@@ -137,125 +111,77 @@ func (p *Private) blocks(state engine.State) []block {
 	return nil
 }
 
-// presenceWord returns the first word of a hospital's vector: presenceUnit·(1 + (Hospitals+1)·(1+surplus)). In units, the sum over c
-// hospitals has the two digits c and c·(1+surplus) in base Hospitals+1. The protocol makes both public anyway. The surplus is
-// explained at withSurplus; release 0.4.0 had none, and wrote presenceUnit.
-func (p *Private) presenceWord(surplus int) int64 {
-	return p.presenceUnit() * int64(1+(p.Hospitals+1)*(1+surplus))
-}
-
-// presenceUnit is more than twice the largest noise of all hospitals together, so that rounding to it removes the noise.
-func (p *Private) presenceUnit() int64 { return 2*privacy.Most*int64(p.Hospitals) + 2 }
-
-// attendance decodes the first word of a sum. The surplus is −1 if the sum has an update of release 0.4.0.
-func (p *Private) attendance(word int64) (hospitals, surplus int, err error) {
-	units := (word + p.presenceUnit()/2) / p.presenceUnit()
-	count := units % int64(p.Hospitals+1)
-	levels := units / int64(p.Hospitals+1)
-	// levels is count·(1+surplus), so it is a multiple of count, and the surplus is below count. Updates of release 0.4.0 add nothing to
-	// it.
-	if count < 1 || levels > count*count || levels > count && levels%count != 0 {
-		return 0, 0, engine.ErrBadSum
-	}
-	return int(count), int(levels/count) - 1, nil
-}
-
-// withSurplus returns the training as in a round that has the noise of surplus more hospitals than the study is sure of. Its words are
-// finer, so that the same noise weighs less.
-func (p *Private) withSurplus(surplus int) *Private {
+// atSurplus returns the training with the scales of a round that has a surplus.
+func (p *Private) atSurplus(surplus int) *Private {
 	raised := *p
-	mechanism := *p.Mechanism
-	mechanism.Noises += surplus
-	raised.Mechanism = &mechanism
+	raised.mechanism = p.withSurplus(surplus)
 	if raised.setScales() != nil { // a scale fails only if it is too coarse, and these are finer than those of p
 		panic("nnet: a negative surplus")
 	}
 	return &raised
 }
 
-// Position returns the number, from 1, of the next sum among those that the training is charged for, and the number of hospitals in
-// the sum before it, or 0 if that is unknown.
-func (p *Private) Position(state engine.State) (number, lastSet int, err error) {
-	lastSet = max(0, min(int(state.Scalar(keyLastSet)), p.Hospitals))
-	if p.Adaptive != nil {
-		return p.adaptivePosition(state, lastSet)
+// Next implements [Training].
+func (p *Private) Next(state engine.State) (NoisySum, error) {
+	next := NoisySum{LastSet: p.lastSet(state)}
+	for _, b := range p.blocks(state) {
+		next.Length += b.scale.Length
 	}
+	next.Length += min(1, next.Length) // the presence word
 
 	// The order is fixed: the scales, the rounds, the last evaluation, and the risks.
 	switch p.phase(state) {
 	case phaseScales:
-		number = 1
+		next.Number = 1
 	case phaseStep:
 		round := state.Scalar(keyRound)
 		if !(round >= 1 && round <= float64(p.Rounds)) {
-			return 0, 0, fmt.Errorf("the state is at round %v of a training that has %d rounds", round, p.Rounds)
+			return NoisySum{}, fmt.Errorf("the state is at round %v of a training that has %d rounds", round, p.Rounds)
 		}
-		number = 1 + int(round)
+		next.Number = 1 + int(round)
 	case phaseEvaluate:
-		number = p.Rounds + 2
+		next.Number = p.Rounds + 2
 	default:
-		number = p.Rounds + 3
+		next.Number = p.Rounds + 3
 	}
-	return number, lastSet, nil
+	return next, nil
 }
 
-// Length returns the number of words in the next sum, or 0 at the end.
-func (p *Private) Length(state engine.State) (length int) {
-	for _, b := range p.blocks(state) {
-		length += b.scale.Length
-	}
-
-	// Every sum begins with the presence word.
-	return length + min(1, length)
+// Size implements [Training].
+func (p *Private) Size() (length int, limit int64) {
+	return 1 + max(p.setup.Length, p.metrics.Length+p.gradient.Length),
+		max(p.setup.Limit(), p.gradient.Limit(), p.metrics.Limit(), p.risks.Limit(), p.presenceLimit())
 }
 
-// Longest returns the largest length of any sum. With adaptive = TRUE, further levels and heaps can exceed it.
-func (p *Private) Longest() int { return 1 + max(p.setup.Length, p.metrics.Length+p.gradient.Length) }
-
-// Limit returns the largest magnitude of a hospital's word, with its noise, at any surplus.
-func (p *Private) Limit() int64 {
-	return max(p.setup.Limit(), p.gradient.Limit(), p.metrics.Limit(), p.risks.Limit(), p.presenceWord(p.Hospitals)+privacy.Most,
-		p.nominationsLimit())
-}
-
-// Add returns a hospital's words without their noise, for a round with a surplus. The seed draws the batch.
+// Add implements [Training].
 func (p *Private) Add(state engine.State, usable *table.Table, seed [32]byte, surplus int) []int64 {
 	train, test := p.Split(usable)
+	_, limit := p.Size()
 	words := []int64{p.presenceWord(surplus)}
-	most := p.Limit() - privacy.Most
-	for _, b := range p.withSurplus(surplus).blocks(state) {
-		if b.words != nil {
-			return append(words, b.words(train)...)
-		}
-
+	for _, b := range p.atSurplus(surplus).blocks(state) {
 		sum := make([]float64, b.scale.Length)
 		b.add(sum, train, test, seed)
-		for _, word := range b.scale.Encode(sum) { // a finer scale has a higher limit; saturating brings two sums no further apart
-			words = append(words, max(-most, min(most, word)))
-		}
+		words = appendEncoded(words, b.scale, sum, limit)
 	}
 	return words
 }
 
-// Take returns the state after a noisy sum.
-func (p *Private) Take(state engine.State, sum []int64) (engine.State, error) {
-	if len(sum) == 0 || len(sum) != p.Length(state) {
-		return nil, engine.ErrBadSum
-	}
-	hospitals, surplus, err := p.attendance(sum[0])
+// Take implements [Training].
+func (p *Private) Take(state engine.State, sum []int64, helpers int) (engine.State, error) {
+	next, _ := p.Next(state) // an error leaves no sum
+	hospitals, surplus, err := p.attendance(sum, next.Length)
 	if err != nil {
 		return nil, err
 	}
 
+	round := p.atSurplus(surplus)
+	round.helping = helpers
 	sum = sum[1:]
-	for _, b := range p.withSurplus(max(0, surplus)).blocks(state) {
+	for _, b := range round.blocks(state) {
 		state = b.apply(state, sum[:b.scale.Length], hospitals)
 		sum = sum[b.scale.Length:]
 	}
-	if surplus >= 0 { // otherwise the state has to equal that of a hospital which has finished the round under release 0.4.0
-		state = state.With(keyLastSet, float64(hospitals)).With(keyEpsilon, p.Mechanism.Epsilon, p.Mechanism.Delta)
-	}
-	return state, nil
+	return p.withLastSet(state, hospitals), nil
 }
 
 // eachPatient calls visit with the standardised columns and the outcomes of each of some patients, who are given by their rows.
@@ -277,7 +203,7 @@ func (p *Private) gradientBlock(state engine.State) block {
 	add := func(sum []float64, train, _ *table.Table, seed [32]byte) {
 		all := engine.RowsByPatient(train)
 		sampled := make([]bool, train.Rows)
-		for _, patient := range p.Mechanism.Sample(seed, len(all)) {
+		for _, patient := range p.mechanism.Sample(seed, len(all)) {
 			for _, row := range all[patient] {
 				sampled[row] = true
 			}
@@ -300,14 +226,14 @@ func (p *Private) gradientBlock(state engine.State) block {
 
 		total := make([]float64, len(words)) // estimates the sum over all training patients
 		for i, word := range words {
-			total[i] = p.gradient.Decode(word) / p.Mechanism.Sampling
+			total[i] = p.gradient.Decode(word) / p.mechanism.Sampling
 		}
 		patients := trainingRows(state)
 		next := p.descend(state, p.meanGradient(state[fit.KeyWeights], total, patients))
 		if hasDiverged(next) {
 			return state.With(keyDiverged, state.Scalar(keyRound))
 		}
-		return withNextRound(next, state.Scalar(keyRound), patients, float64(hospitals-p.Helping))
+		return withNextRound(next, state.Scalar(keyRound), patients, float64(hospitals-p.helping))
 	}
 
 	return block{scale: p.gradient, add: add, apply: apply}
@@ -332,7 +258,7 @@ func (p *Private) metricsBlock(state engine.State) block {
 			sums[evalLoss] = means[0] * patients
 			sums[evalNumerator] = means[1] * patients
 		}
-		return p.recordEvaluation(state, sums, make([]int, hospitals-p.Helping)) // only the size of the set is known
+		return p.recordEvaluation(state, sums, make([]int, hospitals-p.helping)) // only the size of the set is known
 	}
 
 	return block{scale: p.metrics.Scale, add: add, apply: apply}

@@ -88,7 +88,7 @@ const minSignal = 3
 func (p *Private) takeSetup(state engine.State, words []int64, hospitals int) engine.State {
 	patients := p.setup.Count(words[0], hospitals)
 	noise := p.setup.Noise(hospitals)
-	state = state.With(engine.KeyRows, patients).With(engine.KeyStrata, float64(hospitals-p.Helping))
+	state = state.With(engine.KeyRows, patients).With(engine.KeyStrata, float64(hospitals-p.helping))
 	if patients < minSignal*noise {
 		return state.With(fit.KeyMoments, patients).With(keyHidden, 1)
 	}

@@ -22,7 +22,7 @@ func (n Network) Resumed(state engine.State) Network {
 
 // HasOutdatedSteps reports whether a training has to continue from steps of a release up to 0.3.0, which stored no keyLossChange.
 func (n Network) HasOutdatedSteps(state engine.State) bool {
-	if n.IsPrivate || n.Adaptive != nil || state.Scalar(keyRound) <= 1 || state[keyLossChange] != nil && state[keyResumed] == nil {
+	if n.IsPrivate || state.Scalar(keyRound) <= 1 || state[keyLossChange] != nil && state[keyResumed] == nil {
 		return false
 	}
 	return n.phase(state) == phaseStep || n.phase(state) == phaseVote
