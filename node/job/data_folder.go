@@ -32,7 +32,7 @@ func (r *run) admit(program string) (data reads.Data, err error) {
 
 	// Whoever starts a study by hand has no approval to repeat.
 	approve := "hospital-node study approve " + r.Study.Name
-	if err := site.CheckApproval(r.dir()); err != nil && r.Person == "" {
+	if err := site.CheckApproval(r.dir()); err != nil && !r.ByHand {
 		return data, fmt.Errorf("%w, approve the study again: `%s`", err, approve)
 	}
 	if !r.Study.ExternalReads().IsFolder() {

@@ -32,7 +32,7 @@ func TestOnlyAProposedStudyWaitsForANewApproval(t *testing.T) {
 		t.Errorf("the launch gets %v, want a request for a new approval", err)
 	}
 
-	r.Person = "Anna"
+	r.ByHand = true
 	_, err = r.admit(settings.Program)
 	require.NoError(t, err)
 	if about := strings.Join(program{}.about(r.Job), " "); !strings.Contains(about, "/srv/ct") {

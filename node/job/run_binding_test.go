@@ -50,7 +50,7 @@ func byHand(ctx context.Context, f *nodetest.Federation, s *study.Study, i, pati
 	}
 	defer log.Close()
 
-	return j.Run(ctx, h, Options{Person: "L. Keller", Record: log, Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
+	return j.Run(ctx, h, Options{Person: "L. Keller", Record: log, ByHand: true, ReplacesService: true, Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 		cfg.Hooks = hooks
 		return ctx
 	}})

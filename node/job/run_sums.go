@@ -31,7 +31,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		Recorded:  r.Hash,
 		TakesPart: r.TakesPart,
 	}
-	if r.Person != "" && r.Record != nil { // the service waits before it runs a proposed study, and a testnet does not wait
+	if r.ReplacesService { // the service waits before it runs a proposed study, and a testnet does not wait
 		cfg.AwaitAll = r.startWait()
 	}
 	// Only a study with a training program has no Work yet, since that is the running program.
@@ -44,7 +44,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 			return nil, err
 		}
 		cfg.StudyWork = work
-		if r.Record != nil { // a testnet has no record, and nobody to mend a fault
+		if r.AwaitsRepair {
 			cfg.Outages = &r.outages
 		}
 	}
@@ -80,7 +80,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		}
 	}
 
-	if r.Person != "" && r.Study.HasCurve() {
+	if r.ByHand && r.Study.HasCurve() {
 		tracker = training.Track(r.hospital, cfg, r.writePartial)
 		defer func() { r.stopTracking(tracker, o.Finished, ended) }()
 	}
@@ -89,7 +89,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 	}
 
 	run := r.runRounds
-	if r.Person != "" && r.Record != nil { // a testnet has no record
+	if r.ReplacesService {
 		run = r.runBound
 	}
 
@@ -102,7 +102,7 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		return o, err
 	}
 	o.Finished = o.Finished || err == nil
-	if o.Finished && r.Person != "" && r.Record != nil { // the service schedules that for a proposed study
+	if o.Finished && r.ReplacesService {
 		return o, errors.Join(r.runScript(ctx, o.State), r.trainAlone(ctx, o.State))
 	}
 	return o, nil

@@ -253,7 +253,7 @@ func (k *kindOfStudy) byHand(t *testing.T, files map[string][]byte) string {
 		require.NoError(t, err)
 		defer r.Close()
 		all.Go(func() {
-			came, err := j.Run(context.Background(), h, job.Options{Record: r, Person: "L. Keller"})
+			came, err := j.Run(context.Background(), h, job.Options{Record: r, Person: "L. Keller", ByHand: true, ReplacesService: true})
 			if err == nil {
 				err = j.Write(folders[i], s, came.State)
 			}

@@ -173,6 +173,7 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 	show := &job.Follower{Hospital: h, Timeout: f.timeout, Say: a.Progressf, Brief: j.Study.Kind() == study.Program}
 	o := job.Options{
 		Person:   cli.PersonName(),
+		ByHand:   true,
 		Serve:    f.serve,
 		SitOut:   f.sitOut,
 		Ready:    func() { control.Up(h); printAddresses(a, h) },
@@ -187,6 +188,7 @@ func runStudy(ctx context.Context, a *cli.App, f *runFlags) (any, error) {
 			return nil, err
 		}
 		defer o.Record.Close()
+		o.ReplacesService, o.AwaitsRepair = true, true
 	}
 
 	ctx, stop := context.WithCancelCause(ctx)
