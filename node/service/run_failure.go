@@ -24,12 +24,6 @@ import (
 // maxAttempts is how often in a row a study may fail here before it gives way to another approved study.
 const maxAttempts = 3
 
-// couldNotCompute separates a hospital's name from the reason in the text of its withdrawal.
-const couldNotCompute = " could not compute it: "
-
-// breaksRule precedes the name of a disclosure rule in the reason of a no.
-const breaksRule = "it breaks a disclosure rule of this hospital: "
-
 // failureHandler decides whether this hospital leaves a study that has failed here. It runs in the main loop.
 type failureHandler struct {
 	hospital *node.Hospital
@@ -105,7 +99,7 @@ func (h failureHandler) blocksAnother(failing *proposal.Study) bool {
 // only which rule it is, and the details go to the local log.
 func (h failureHandler) refuse(study *proposal.Study, limit *policy.LimitError) {
 	h.hospital.Logger.Error("a study breaks a disclosure rule of this hospital", "study", study.Name, "error", limit)
-	statement := proposal.Statement{Study: study.ID, Stage: proposal.No, Reason: breaksRule + limit.Limit}
+	statement := proposal.Statement{Study: study.ID, Stage: proposal.No, Reason: proposal.BreaksRule + limit.Limit}
 	if refusedVariable(limit) != nil {
 		statement.Person = standingRule
 		statement.Reason = oneLine(limit.Why)
@@ -128,7 +122,7 @@ func (h failureHandler) withdraw(study *proposal.Study, cause error, reason stri
 	statement := proposal.Statement{
 		Study:   study.ID,
 		Stage:   proposal.No,
-		Reason:  oneLine(words.Name(h.hospital.Name(h.hospital.Self)) + couldNotCompute + reason),
+		Reason:  oneLine(words.Name(h.hospital.Name(h.hospital.Self)) + proposal.CouldNotCompute + reason),
 		Follows: !study.Whole,
 	}
 	if err := h.signer.declare(statement, ""); err != nil {

@@ -19,9 +19,6 @@ const (
 	lastVotesGrace = 2 * time.Minute  // for the views in which the others may yet give the round up
 )
 
-// needsLeaver begins the reason of such a withdrawal.
-const needsLeaver = "it needs a hospital that takes no further part"
-
 // futility records since when a round has waited for a hospital that has said no.
 type futility struct {
 	round uint64
@@ -79,10 +76,10 @@ func (s *Service) leaveFutileStudy() {
 
 	names := words.And(words.Names(leavers))
 	grace := lastVotesGrace
-	reason := fmt.Sprintf("%s. The open round cannot end without %s. Propose the study again", needsLeaver, names)
+	reason := fmt.Sprintf("%s. The open round cannot end without %s. Propose the study again", proposal.NeedsLeaver, names)
 	if byEarlierSum {
 		grace = lastDealGrace
-		reason = fmt.Sprintf("%s. An earlier sum included %s. Propose it again with the approval of %[2]s", needsLeaver, names)
+		reason = fmt.Sprintf("%s. An earlier sum included %s. Propose it again with the approval of %[2]s", proposal.NeedsLeaver, names)
 	}
 
 	if r.futility.observe(at.Round, time.Now()) >= grace {
@@ -104,8 +101,9 @@ func (s *Service) describeFutility(study *proposal.Study) string {
 // describeFutileEnd returns the reason and the way out that a node gave when it left a futile study, or "".
 func describeFutileEnd(decisions []Decision) string {
 	for _, d := range decisions {
-		if _, rest, found := strings.Cut(d.Reason, couldNotCompute+needsLeaver); found && d.Follows {
-			return words.Capital(needsLeaver) + rest + "."
+		if d.Follows && proposal.CauseOf(d.Reason) == proposal.ByLeaver {
+			_, why, _ := strings.Cut(d.Reason, proposal.CouldNotCompute)
+			return words.Capital(why) + "."
 		}
 	}
 	return ""

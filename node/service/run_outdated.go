@@ -10,11 +10,10 @@ import (
 // A study of an earlier release goes on only if this release computes what was approved. Otherwise each upgraded node says no to it, as
 // it does after another hospital's withdrawal. Its text, record, charge and sets stay as they are, and so does its model so far.
 
-// The reasons for such a no, which all begin with endedByUpgrade.
+// The reasons for such a no.
 const (
-	endedByUpgrade = "the upgrade has ended it"
-	methodIsGone   = endedByUpgrade + ", because its method no longer exists"
-	lacksDefaults  = endedByUpgrade + ", because it lacks safeguards that every new study gets. Propose it again from an upgraded hospital"
+	methodIsGone  = proposal.EndedByUpgrade + ", because its method no longer exists"
+	lacksDefaults = proposal.EndedByUpgrade + ", because it lacks safeguards that every new study gets. Propose it again from an upgraded hospital"
 )
 
 // whyOutdated implements [proposal.Sight.Outdated].
@@ -41,11 +40,6 @@ func (s *Service) whyOutdated(p *proposal.Study) string {
 		return lacksDefaults
 	}
 	return ""
-}
-
-// isEndedByUpgrade reports whether a statement is the no of a node that has found the study outdated. It may be nil.
-func isEndedByUpgrade(said *proposal.Statement) bool {
-	return said != nil && said.Follows && strings.HasPrefix(said.Reason, endedByUpgrade)
 }
 
 // describeOutdatedEnd says why the upgrade has ended a study, with the replacement of a method that is gone.

@@ -26,7 +26,8 @@ func exemptIfNew(h *node.Hospital, study *proposal.Study) error {
 // only honest witness of a sum.
 func rejectedOutright(study *proposal.Study, members []protocol.Party) (rejected protocol.Set) {
 	for _, p := range members {
-		if said := study.Said(p); said != nil && said.Stage == proposal.No && !said.Begun && !mayLackBegun(said) {
+		// Releases up to 0.8.0 sign a no over a disclosure rule without Begun, even in the middle of a training.
+		if said := study.Said(p); said != nil && said.Stage == proposal.No && !said.Begun && proposal.CauseOf(said.Reason) != proposal.ByRule {
 			rejected.Add(p)
 		}
 	}

@@ -69,7 +69,7 @@ func TestAHospitalThatLeavesOverADisclosureRuleSaysThatItHadBegun(t *testing.T) 
 		f.start(3)
 		f.until(3, endingName, "is left", func(l Listed) bool { return l.Mine == "no" || l.State.Closed() })
 		f.inBook(3, func(study *proposal.Study) {
-			if said := study.Said(4); !said.Begun || said.Follows || said.Reason != breaksRule+"noise" {
+			if said := study.Said(4); !said.Begun || said.Follows || said.Reason != proposal.BreaksRule+"noise" {
 				t.Errorf("it has signed %+v, want a no with Begun that names the rule", said)
 			}
 		})

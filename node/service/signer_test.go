@@ -142,7 +142,7 @@ func TestALostNoIsSignedAgainAsItWas(t *testing.T) {
 
 				want := proposal.Statement{Reason: "a reason", Begun: true}
 				if c.follows {
-					want = proposal.Statement{Reason: "H3" + couldNotCompute + "a fault", Begun: true, Follows: true}
+					want = proposal.Statement{Reason: "H3" + proposal.CouldNotCompute + "a fault", Begun: true, Follows: true}
 					f.alter(2, func(s *Service) {
 						s.suspendStudy()
 						failureHandler{s.hospital, s.book, s.signer}.withdraw(s.book.Studies()[0], errors.New("a fault"), "a fault")

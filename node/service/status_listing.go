@@ -148,7 +148,7 @@ func (l Listed) Predicate() string {
 // Arriving reports whether a study that this hospital approved has ended, and its results, or the reason why it was aborted, have yet to
 // be fetched.
 func (l Listed) Arriving() bool {
-	aborted := l.Ended != nil && l.Ended.Reason == abortedReason
+	aborted := l.Ended != nil && proposal.CauseOf(l.Ended.Reason) == proposal.ByAbortedSum
 	return (l.State == proposal.Finished || aborted) && l.Mine == "yes" && l.Results == "" && !l.Unwritten && !l.Deleted
 }
 
@@ -341,7 +341,8 @@ func (s *Service) describeEnding(e *catalogue.Entry) *Ended {
 		case said == nil || said.Stage != proposal.No:
 		case !said.Follows:
 			return &Ended{e.Roster.Name(party + 1), said.Person, said.Reason, said.Begun}
-		case others.Reason == "" || strings.Contains(said.Reason, couldNotCompute) || isEndedByUpgrade(said): // the others only followed
+		case others.Reason == "", said.FollowsFrom(proposal.ByFailure), said.FollowsFrom(proposal.ByLeaver),
+			said.FollowsFrom(proposal.ByUpgrade): // the others only followed
 			others.Reason = said.Reason
 		}
 	}

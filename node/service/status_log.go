@@ -124,7 +124,7 @@ func describeNo(who string, said *proposal.Statement, isProposer, hadApproved bo
 
 // awaitsReason reports whether a study was aborted, and this hospital is about to learn why.
 func (s *Service) awaitsReason(study *proposal.Study) bool {
-	return study.MayRead(s.hospital.Self) && whyAborted(s.hospital.Home, study) == abortedReason
+	return study.MayRead(s.hospital.Self) && proposal.CauseOf(whyAborted(s.hospital.Home, study)) == proposal.ByAbortedSum
 }
 
 func (s *Service) logState(study *proposal.Study) {

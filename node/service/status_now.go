@@ -62,13 +62,13 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 		return fmt.Sprintf("Stopped after round %d: %s", l.StoppedAfter, l.Ended.Reason)
 	case l.State == proposal.Over && end.Reason != "":
 		return "Stopped without results: " + l.Ended.Reason
-	case l.State == proposal.Over && l.Ended.By == "" && strings.HasPrefix(l.Ended.Reason, endedByUpgrade):
+	case l.State == proposal.Over && l.Ended.By == "" && proposal.CauseOf(l.Ended.Reason) == proposal.ByUpgrade:
 		return describeOutdatedEnd(study, l.Ended.Reason)
 	case l.State == proposal.Over && l.Ended.By != "":
 		return strings.TrimSpace(describeEnd(study, l.AskedBy, l.Ended) + " " + describeFutileEnd(l.Decisions))
 	case l.State == proposal.Over:
 		return describeEnd(study, l.AskedBy, l.Ended)
-	case isEndedByUpgrade(study.Said(s.hospital.Self)): // the others have yet to follow
+	case study.Said(s.hospital.Self).FollowsFrom(proposal.ByUpgrade): // the others have yet to follow
 		return describeOutdatedEnd(study, study.Said(s.hospital.Self).Reason)
 	case s.signer.owesNo(study) && s.signer.awaitsCopies(study):
 		return self + " has said no, and sends nothing. After the restore, it tells the others once enough of them are connected."

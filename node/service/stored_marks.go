@@ -7,7 +7,7 @@ import (
 	"consilium/node/study/proposal"
 )
 
-// This file reads the marks of deletions and the withdrawals that earlier releases have stored.
+// This file reads the marks of deletions that earlier releases have stored.
 
 // adoptEmptyMark gives a scope to the mark of release 0.7.0, which lists no paths and does not say whether the deletion has succeeded.
 // That release emptied the study's folder last. If it came so far, any results that are there now are somebody's copy.
@@ -21,11 +21,4 @@ func (d deletion) adoptEmptyMark() (scope studyfiles.Scope, err error) {
 		_ = studyfiles.MarkDeleted(d.dir, scope) // for a second attempt; a full disk must not prevent the first
 	}
 	return scope, err
-}
-
-// mayLackBegun reports whether a no says that its hospital has left over a disclosure rule. Releases up to 0.8.0 sign such a no without
-// Begun, even in the middle of a training.
-func mayLackBegun(no *proposal.Statement) bool {
-	const breaksRuleUntil060 = "it is beyond a limit of this hospital: "
-	return strings.HasPrefix(no.Reason, breaksRule) || strings.HasPrefix(no.Reason, breaksRuleUntil060)
 }

@@ -224,7 +224,7 @@ func (s *Study) EndsWithout(p protocol.Party) bool {
 }
 
 func (s *Study) timeoutReason() string {
-	return "not all hospitals were connected within " + words.ExactDuration(s.Wait)
+	return timedOut + words.ExactDuration(s.Wait)
 }
 
 // refusal names the first hospital, in the order of the roster, whose person has rejected the study or withdrawn.
@@ -233,7 +233,7 @@ func (s *Study) timeoutReason() string {
 // nothing, and a name in its reason is hearsay, which this hospital must not sign.
 func (s *Study) refusal(sight Sight) string {
 	deciders := s.partiesWhere(func(said *Statement) bool { return said.refuses() && !said.Follows }).Parties()
-	hasTimedOut := func(said *Statement) bool { return said.Follows && said.Reason == s.timeoutReason() }
+	hasTimedOut := func(said *Statement) bool { return said.FollowsFrom(ByTimeout) }
 
 	switch {
 	case len(deciders) == 0 && s.count(hasTimedOut) > 0:
