@@ -27,7 +27,7 @@ func (q *questions) subject() string {
 	if !call.Has("hidden") {
 		return "Regression"
 	}
-	if call.IsTrue("adaptive") { // which chooses its units
+	if q.Questions.IsAdaptive() { // which chooses its units
 		return "Neural network"
 	}
 	return fmt.Sprintf("Neural network with %s hidden units", words.And(strings.Split(strings.Trim(call.Option("hidden"), "c()"), ", ")))

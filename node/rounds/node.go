@@ -36,9 +36,6 @@ func (n *Node) Run(ctx context.Context) (state []byte, err error) { return n.dri
 // Close stops the study at this hospital, which stays open. A later node resumes from the saved state.
 func (n *Node) Close() error { return n.driver.Close() }
 
-// Progress returns the latest report.
-func (n *Node) Progress() Progress { return progressOf(n.driver.Progress()) }
-
 // part is a hospital's part in a study.
 type part struct {
 	Config

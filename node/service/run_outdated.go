@@ -1,8 +1,6 @@
 package service
 
 import (
-	"strings"
-
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 )

@@ -1,10 +1,7 @@
 package service
 
 import (
-	"strings"
-
 	"consilium/node/store/studyfiles"
-	"consilium/node/study/proposal"
 )
 
 // This file reads the marks of deletions that earlier releases have stored.

@@ -2,10 +2,8 @@ package study
 
 import (
 	"fmt"
-	"slices"
 
 	"consilium/internal/base/words"
-	"consilium/model/nnetcall"
 	"consilium/model/privacy"
 	"consilium/protocol"
 )
@@ -91,12 +89,7 @@ func (s *Study) describeAdaptiveNeed(m Members) []string {
 }
 
 // isAdaptive reports whether the study's only question is a network with adaptive = TRUE.
-func (s *Study) isAdaptive() bool {
-	if !s.Asks() {
-		return false
-	}
-	return slices.ContainsFunc(nnetcall.All(s.Questions()), func(c nnetcall.Call) bool { return c.IsTrue("adaptive") })
-}
+func (s *Study) isAdaptive() bool { return s.Asks() && s.Questions().IsAdaptive() }
 
 // clipNorm returns the bound on a patient's gradient. It does not depend on the federation, and parsing has calibrated the same
 // mechanism, so there is no error.

@@ -21,7 +21,7 @@ func withCallOptions(s *Study, read func(name string) ([]byte, error)) (*Study, 
 
 // RetiredIfNew is [Study.Retired] for a study that [Complete] has yet to see. That gives adaptive = TRUE the current revision.
 func (s *Study) RetiredIfNew() error {
-	if s.Asks() && s.Questions().IsAdaptive() {
+	if s.isAdaptive() {
 		return nil
 	}
 	return s.Retired()
