@@ -112,7 +112,7 @@ func (s *scenario) validateAtHelpers(ctx context.Context, page report.Page) (lin
 	models := convert(page.Answers, func(a analysis.Answer) *fitted.Model { return modelfile.Fitted(a, page) })
 	for _, j := range s.jobs {
 		if j.Helps() && !tables.None(j.Home) {
-			found := strings.FieldsFunc(strings.Join(job.Validate(ctx, j.Home, models), "\n"), func(r rune) bool { return r == '\n' })
+			found := strings.FieldsFunc(strings.Join(job.Validate(ctx, j.Home, j.Study, models), "\n"), func(r rune) bool { return r == '\n' })
 			lines = append(lines, localfit.Under("Only for "+words.Name(j.Roster.Name(j.Self))+":", found)...)
 		}
 	}

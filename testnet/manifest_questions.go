@@ -233,7 +233,7 @@ func (r *tablesReader) makeJobs(s *scenario) error {
 	asked.Variables = outcome.Except(asked.Variables, outcome.Subtracted(asked.Questions))
 	c.Notes = append(cohort.DescribeReading(reports, c.Tables, asked, c.Drafted != ""), c.Notes...)
 	for i, j := range s.jobs {
-		for _, sentence := range j.OutOfRange {
+		for _, sentence := range slices.Concat(j.OutOfRange, j.ForecastValidation(r.ctx)) {
 			c.Notes = append(c.Notes, r.sources[i].Name+": "+sentence)
 		}
 	}

@@ -27,7 +27,7 @@ var remoteCommands = map[string][]string{
 	"study results":   nil,
 	"study propose":   {"again", "exact"},
 	"study watch":     {"timeout"},
-	"predict":         {"study", "title", "time", "clip", "plain"},
+	"predict":         {"study", "title", "time", "clip", "plain", cli.AnswerFlag},
 }
 
 // sshCommand is the variable in which sshd puts the command that a person typed after `ssh HOST`.

@@ -19,6 +19,8 @@ type Baseline struct {
 	Times    []float64 `json:"times"`
 	Hazards  []float64 `json:"hazards"`
 
+	// NinthDecile is that of the time in the study's dictionary, or 0. It only checks the unit of the times in a validation.
+	NinthDecile float64 `json:"ninth_decile,omitempty"`
 	// Followed says that patients were followed to the last time. In models of release 0.4.0 the follow-up may have ended earlier.
 	Followed bool `json:"followed,omitempty"`
 	// Ceiling, if it is not 0, is the upper bound of the hazard after the last time but one. The last hazard is then interpolated.

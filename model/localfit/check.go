@@ -25,6 +25,7 @@ const (
 type Finding struct {
 	Input string
 	Text  string // for lay readers, with the number here and the model's
+	Sign  string // of another unit, as a question on a table words it; only from [Scales]
 
 	strength   float64 // orders the findings of one rule
 	isReversed bool    // it is one of the rule on directions

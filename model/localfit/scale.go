@@ -6,6 +6,7 @@ import (
 
 	"gonum.org/v1/gonum/floats"
 
+	"consilium/internal/base/words"
 	"consilium/model/fitted"
 	"consilium/model/table"
 )
@@ -29,8 +30,10 @@ func Scales(m *fitted.Model, t *table.Table) (findings []Finding) {
 			continue
 		}
 		median := quantile(values, 0.5)
-		text := fmt.Sprintf("%s is typically %s here, but %s in the model. Check its unit.", label(v), twoDigits(median), withUnit(c.Mean, v.Unit))
-		findings = append(findings, newFinding(v.Name, text, math.Log(median/c.Mean)))
+		sign := fmt.Sprintf("is typically %s here, but %s in the model", twoDigits(median), withUnit(c.Mean, v.Unit))
+		f := newFinding(v.Name, label(v)+" "+sign+". Check its unit.", math.Log(median/c.Mean))
+		f.Sign = words.Printable(sign)
+		findings = append(findings, f)
 	}
 
 	sortByStrength(findings)

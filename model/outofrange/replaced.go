@@ -38,27 +38,3 @@ func countFates(t *table.Table, variable string, is func(table.Fate) bool) int {
 }
 
 func label(v table.Entry) string { return words.Capital(cmp.Or(v.Label, v.Name)) }
-
-// IsAtBottom reports the one sign of a larger unit that no range catches: creatinine in mg/dl fits a range of 0 to 900 µmol/l.
-func IsAtBottom(t *table.Table, variable string) bool {
-	const (
-		minValues = 20
-		minReach  = 0.02 // of the range
-	)
-
-	v := t.Dictionary.Find(variable)
-	if v.Levels != nil || v.Date {
-		return false
-	}
-
-	present, least, largest := 0, math.Inf(1), math.Inf(-1)
-	for _, x := range t.Columns[variable] {
-		if x-v.Range[0] >= minReach*(v.Range[1]-v.Range[0]) {
-			return false
-		}
-		if !math.IsNaN(x) {
-			present, least, largest = present+1, min(least, x), max(largest, x)
-		}
-	}
-	return present >= minValues && largest > least
-}

@@ -43,8 +43,8 @@ func (e Entry) Values() string {
 	return strings.TrimSpace(fmt.Sprintf("%v to %v %s", e.Range[0], e.Range[1], e.Unit))
 }
 
-// Entries returns the named variables, or all if names is nil, for descriptions of results. It leaves out codes, missing-value codes and
-// expressions, which only say how a table is read.
+// Entries returns the named variables, or all if names is nil, for descriptions of results. It leaves out codes, missing-value codes,
+// expressions and magnitudes, which only say how a table is read.
 func (d *Dictionary) Entries(names []string) (all []Entry) {
 	wanted := asSet(names)
 	for _, v := range d.Variables {
@@ -53,6 +53,7 @@ func (d *Dictionary) Entries(names []string) (all []Entry) {
 			f.Codes = nil
 			f.Missing = nil
 			f.Value = ""
+			f.Magnitude, f.Skewed, f.NinthDecile = 0, false, 0
 			all = append(all, Entry{v.Name, f})
 		}
 	}
@@ -85,6 +86,7 @@ func (v *Variable) file() variableFile {
 	f.Identifier = v.Identifier
 	if v.Levels == nil && v.File == nil && !v.Identifier {
 		f.Range = []any{v.Range[0], v.Range[1]}
+		f.Magnitude, f.Skewed, f.NinthDecile = v.Magnitude, v.Skewed, v.NinthDecile
 		if v.Date {
 			f.Range = []any{dayText(v.Range[0]), dayText(v.Range[1])}
 		}

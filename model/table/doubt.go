@@ -9,17 +9,20 @@ import (
 
 // A doubt is a finding on cells that can be read, but probably do not mean what they would be read as. It changes no value. Under
 // [Options.AsksDoubts] it is a decision, whose answers settle it either way. Otherwise it is not reported.
-// Fewer than minSharers cells raise none.
+// Fewer than minSharers cells raise none. New patients are asked only about the decimal mark and the unit.
 
 // minToJudge is the number of values from which on a pattern in them is unlikely to be chance.
 const minToJudge = 20
 
 // doubt reports a doubt, if the reader asks about them.
 func (o *loader) doubt(f Finding) {
-	if o.mapping.Options.AsksDoubts {
+	if o.mapping.Options.asksOfScales() {
 		o.report.add(f.asDoubt())
 	}
 }
+
+// asksOfScales reports whether the reader doubts decimal marks and units.
+func (o *Options) asksOfScales() bool { return o.AsksDoubts || o.isNew }
 
 func (f Finding) asDoubt() Finding {
 	f.Decide, f.IsDoubt = true, true
@@ -46,8 +49,11 @@ func (v *Variable) isLabel() bool {
 		patientNumberName.MatchString(PlainName(v.Name, "_")) || v.NamesOnlyCentres(true)
 }
 
-// confirmedUnit is the entry of confirm in table.toml which says that a column has the dictionary's unit.
-const confirmedUnit = "unit"
+// Beside numbers, confirm in table.toml takes these entries.
+const (
+	confirmedUnit     = "unit"     // the column has the dictionary's unit
+	confirmedNegative = "negative" // its negative survival times are to be left out
+)
 
 // confirmed returns the entries of confirm for a variable. A rehearsal spells its variables as their columns, and a proposal in lower case.
 func (m *Mapping) confirmed(variable string) (entries []string) {
@@ -65,14 +71,14 @@ func (m *Mapping) confirmLine(variable string, entries ...string) string {
 	return fmt.Sprintf("confirm.%s = %s", tomlKey(variable), tomlValues(append(m.confirmed(variable), entries...)))
 }
 
-// checkConfirmed returns an error unless all entries of a variable's confirm are numbers or confirmedUnit.
+// checkConfirmed returns an error unless all entries of a variable's confirm are numbers or such words.
 func checkConfirmed(entries []any) error {
 	isWrong := func(entry any) bool {
 		text, _ := plainText(entry)
 		_, isNumber := parseNumber([]byte(text), '.')
-		return !isNumber && text != confirmedUnit
+		return !isNumber && text != confirmedUnit && text != confirmedNegative
 	}
-	return check(!slices.ContainsFunc(entries, isWrong), `list the numbers that are real values, or "unit", as in [0, "unit"]`)
+	return check(!slices.ContainsFunc(entries, isWrong), `list the numbers that are real values, "unit" or "negative", as in [0, "unit"]`)
 }
 
 // recodeLine returns a variable's line for table.toml with a meaning for some further texts. The file can have only one such line.

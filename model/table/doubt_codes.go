@@ -126,7 +126,8 @@ func (h heap) isCode(v *Variable) bool {
 	case h.rows < minSharers:
 		return false
 	case h.value == 0 && h.rows == h.all: // as is normal for a flag or a small count
-		return h.all >= minToJudge && v != nil && (v.Magnitude >= 10 || v.Step > 0 && v.Range[1]-v.Range[0] >= 100*v.Step && v.Magnitude == 0)
+		return h.all >= minToJudge && v != nil &&
+			(v.NinthDecile > 0 || v.usualSize() >= 10 || v.Step > 0 && v.Range[1]-v.Range[0] >= 100*v.Step && v.usualSize() == 0)
 	case h.value == 0:
 		return isCommon && h.standsApart() && isMeasured(h.others)
 	case others == 0:

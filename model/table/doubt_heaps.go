@@ -51,7 +51,7 @@ func (o *loader) isSureOfIndicator(h heap) bool {
 func (h heap) needsIndicator(v *Variable) bool {
 	switch {
 	case h.rows == h.all: // only the dictionary knows other values
-		return h.all >= minToJudge && v.Magnitude > 0 && !h.isGapBeside(v.Magnitude/3, 3*v.Magnitude) &&
+		return h.all >= minToJudge && v.usualSize() > 0 && !h.isGapBeside(v.Magnitude/3, 3*v.Magnitude) &&
 			(h.value < v.Magnitude/2 || h.value > 2*v.Magnitude)
 	case h.rows < minSharers || 100*h.rows < h.all || !h.standsApart():
 		return false

@@ -3,6 +3,7 @@ package table
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"regexp"
 	"slices"
@@ -13,14 +14,21 @@ import (
 )
 
 // This file doubts the unit of a number. A range shows a smaller unit, but one that reaches down to zero admits a larger, and a private
-// draft has none. So the draft for a network also states each number's magnitude.
+// draft has none. So the draft for a network also states each number's magnitude, and any draft a survival time's ninth decile.
 
 // A rough magnitude has one significant digit, and a drafted one is within a factor of 1.9 of the median. So a tenfold unit exceeds
 // maxMedianRatio.
 const (
 	maxMedianRatio = 5 // between a hospital's median and the magnitude
-	maxBulkRatio   = 3 // between the magnitude and the nearer end of nine in ten values, which spares a skewed marker
-	maxSpread      = 7 // between the ninth and the first decile; beyond it, real hospitals' medians differ as much as units do
+	maxBulkRatio   = 3 // between the magnitude and the nearer end of nine in ten values, which spares a ward with many outliers
+	maxSpread      = 7 // between the ninth and the first decile; beyond it, a number is skewed
+)
+
+// Among real hospitals, a skewed input's median is up to 11 times the magnitude. Median survival times even differ 32-fold, as deaths come
+// early or late, but their ninth deciles only 2.5-fold.
+const (
+	maxSkewedMedianRatio = 12
+	maxDecileRatio       = 5
 )
 
 // A fine magnitude has two digits, and is within 15 % of the median. It shows a unit as near as pounds are to kilograms, but only for a
@@ -75,13 +83,18 @@ func (b bulk) isShortOf(size, medianRatio, bulkRatio float64) bool {
 	return medianRatio*b.median < size && bulkRatio*b.high < size
 }
 
-// magnitude returns a fine magnitude for a narrow bulk, and otherwise the nearest of …, 0.3, 1, 3, 10, … to the median.
+// magnitude returns the median as a fine magnitude if the bulk is narrow, and otherwise as a rough one.
 func (b bulk) magnitude() float64 {
 	if b.isNarrow() {
 		decade, part := math.Floor(math.Log10(b.median)), math.Floor(10*math.Log10(b.median))
 		return tidy(math.Pow10(int(decade)) * fineMagnitudes[min(9, int(part-10*decade))])
 	}
-	halves := int(math.Round(2 * math.Log10(b.median)))
+	return roughly(b.median)
+}
+
+// roughly returns the nearest of …, 0.3, 1, 3, 10, … to a positive number.
+func roughly(size float64) float64 {
+	halves := int(math.Round(2 * math.Log10(size)))
 	return tidy(math.Pow10(halves>>1) * float64(1+2*(halves&1)))
 }
 
@@ -90,15 +103,17 @@ func isFine(magnitude float64) bool {
 	return strings.Contains(strconv.FormatFloat(magnitude, 'e', -1, 64), ".")
 }
 
-// draftMagnitude sets the magnitude of the table with the middle median, unless the draft needs or has none.
+// draftMagnitude sets the magnitude, or a survival time's ninth decile, of the table that has the middle one, unless the draft needs or has
+// none.
 func (d *drafter) draftMagnitude(v *Variable, opened []*loader) {
-	if v.IsNumbering() || !d.options.ListsCodes && len(opened) < 2 {
+	isTime := slices.ContainsFunc(d.options.FollowUps, func(f FollowUp) bool { return d.isCalled(v, f.Time) })
+	if v.IsNumbering() || !isTime && !d.options.ListsCodes && len(opened) < 2 {
 		return
 	}
 
 	var bulks []bulk
 	for _, o := range opened {
-		if b := o.tellingBulk(o.draftedNumbers(v)); b.median > 0 {
+		if b := o.tellingBulk(o.draftedNumbers(v), isTime); b.median > 0 {
 			bulks = append(bulks, b)
 		}
 	}
@@ -106,33 +121,47 @@ func (d *drafter) draftMagnitude(v *Variable, opened []*loader) {
 		return
 	}
 
+	if isTime {
+		slices.SortFunc(bulks, func(a, b bulk) int { return cmp.Compare(a.high, b.high) })
+		v.NinthDecile = roughly(bulks[len(bulks)/2].high)
+		return
+	}
 	slices.SortFunc(bulks, func(a, b bulk) int { return cmp.Compare(a.median, b.median) })
-	v.Magnitude = bulks[len(bulks)/2].magnitude()
+	b := bulks[len(bulks)/2]
+	v.Magnitude, v.Skewed = b.magnitude(), b.high > maxSpread*b.low
 }
 
 // tellingBulk returns the bulk of a column's measurements, or zeros if it says little about other hospitals: the column is absent, few
-// patients have a value, or the values are codes, serial numbers, constant or skewed.
-func (o *loader) tellingBulk(values []float64) bulk {
-	if !isNotable(len(values)-CountValues(values, math.IsNaN), len(values)) {
-		return bulk{}
-	}
-
-	patients := map[uint64]bool{}
-	for row := 0; row < len(values) && len(patients) < minPrivateSharers; row++ {
+// patients have a value, or the values are codes, serial numbers or constant. A time is none of the last three. Its ninth decile is lowered
+// until as many patients come after it as after the median of the smallest table, so that it shows none of the longest survivors.
+func (o *loader) tellingBulk(values []float64, isTime bool) bulk {
+	largest := map[uint64]float64{} // by patient
+	for row := 0; row < len(values) && (isTime || len(largest) < minPrivateSharers); row++ {
 		if x := values[row]; !math.IsNaN(x) && !codeLike[x] {
-			patients[o.sheet.patients.patientAt(o.lines[row])] = true
+			patient := o.sheet.patients.patientAt(o.lines[row])
+			largest[patient] = max(largest[patient], math.Abs(x))
 		}
 	}
 	sizes := sizesOf(values)
-	if len(patients) < minPrivateSharers || areFewWhole(sizes, maxNumberedCodes) || areSerial(sizes) {
+	if len(largest) < minPrivateSharers || len(sizes) == 0 || !isNotable(len(values)-CountValues(values, math.IsNaN), len(values)) {
 		return bulk{}
 	}
 
 	b := bulkOf(sizes)
-	if b.high > maxSpread*b.low || b.low == b.high {
+	if isTime {
+		b.high = min(b.high, slices.Sorted(maps.Values(largest))[len(largest)-1-minPrivateSharers/2])
+	} else if b.low == b.high || areFewWhole(sizes, maxNumberedCodes) || areSerial(sizes) {
 		return bulk{}
 	}
 	return b
+}
+
+// usualSize returns the magnitude if most values are near it, and otherwise 0.
+func (v *Variable) usualSize() float64 {
+	if v.Skewed {
+		return 0
+	}
+	return v.Magnitude
 }
 
 // bulkOf returns the bulk of some sorted sizes.
@@ -143,37 +172,51 @@ func bulkOf(sizes []float64) bulk {
 
 // doubtUnit asks about a number whose values, as they were before any rounding or replacement, seem to have another unit.
 func (o *loader) doubtUnit(t *target, values []float64) {
-	v := t.variable
-	isDecided := slices.ContainsFunc(o.report.Findings, func(f Finding) bool { return f.Variable == t.name && f.isOutOfRange && f.Decide })
-	if isDecided || v.IsNumbering() || o.isLabel(t) || slices.Contains(o.mapping.confirmed(t.name), confirmedUnit) {
+	v, options := t.variable, o.mapping.Options
+	if v.Date || v.Value != nil || v.IsNumbering() || o.isLabel(t) {
 		return
 	}
 
-	sign := t.describeOtherScale(sizesOf(values))
-	if sign == "" && (t.treatment == asInput || t.treatment == asQuantity) {
+	// New patients who share one value, as on a grid of another input, say no more than a single patient.
+	sizes := sizesOf(values)
+	if options.isNew && len(sizes) > 0 && sizes[0] == sizes[len(sizes)-1] {
+		return
+	}
+
+	sign := t.describeOtherScale(sizes)
+	if sign == "" && !options.Clip && (t.treatment == asInput || t.treatment == asQuantity) {
 		sign = v.describeFarValues(values)
 	}
-	if sign == "" {
+	if sign != "" {
+		o.report.DoubtUnit(o.mapping, v, sign)
+	}
+}
+
+// DoubtUnit asks about a variable that shows some sign of another unit, unless the mapping has confirmed the unit or it is asked about.
+func (r *Report) DoubtUnit(m *Mapping, v *Variable, sign string) {
+	isAsked := slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Variable == v.Name && f.Decide && (f.isOutOfRange || f.IsUnit) })
+	if isAsked || slices.Contains(m.confirmed(v.Name), confirmedUnit) {
 		return
 	}
 
-	conversion := "…"
-	if t.plain != nil {
-		conversion = "`" + t.plain.name + "` * …"
+	answers := []Answer{{"it has another unit, and is converted", columnLine(v.Name, r.source(m, v.Name, "%s * …"))}}
+	if v.NinthDecile == 0 { // no patient would be left without a survival time
+		answers = append(answers, Answer{"this hospital does without it", columnLine(v.Name, "")})
 	}
-	key := "column." + tomlKey(t.name)
-	converts := key + " = " + tomlText(conversion)
-	confirms := o.mapping.confirmLine(t.name, confirmedUnit)
-	o.doubt(Finding{
-		Variable: t.name,
-		Message:  sign,
-		IsUnit:   true,
-		Answers: []Answer{
-			{Meaning: "it has another unit, and is converted", Line: converts},
-			{Meaning: "this hospital does without it", Line: key + ` = ""`},
-			{Meaning: "the values are right", Line: confirms},
-		},
-	})
+	answers = append(answers, Answer{"the values are right", m.confirmLine(v.Name, confirmedUnit)})
+	r.add(Finding{Variable: v.Name, Message: sign, IsUnit: true, Answers: answers}.asDoubt())
+}
+
+// source returns an expression in which the verb of a format stands for what a variable is read from, or "…" if the dictionary computes it.
+func (r *Report) source(m *Mapping, variable, format string) string {
+	columns, text := r.columns[variable], strings.TrimSpace(m.Column[variable])
+	switch {
+	case len(columns) == 0:
+		return "…"
+	case text == "" || len(columns) == 1 && strings.EqualFold(text, columns[0]):
+		return fmt.Sprintf(format, "`"+columns[0]+"`")
+	}
+	return fmt.Sprintf(format, "("+text+")")
 }
 
 // describeOtherScale says how the sizes of a hospital's values depart from those that the dictionary expects, or returns "".
@@ -190,12 +233,20 @@ func (t *target) describeOtherScale(sizes []float64) string {
 	isAtBottom := v.Range[0] >= 0 && 50*b.high < v.Range[1]
 
 	m, near := v.Magnitude, v.maxFineMedianRatio()
-	showsNearUnit := isFine(m) && b.isNarrow() && n >= minToJudge && !areFewWhole(sizes, maxNumberedCodes)
+	showsNearUnit := isFine(m) && !v.Skewed && b.isNarrow() && n >= minToJudge && !areFewWhole(sizes, maxNumberedCodes)
 
-	switch {
-	case m > 0 && b.isBeyond(m, maxMedianRatio, maxBulkRatio):
+	isAbove, isBelow := b.isBeyond(m, maxMedianRatio, maxBulkRatio), b.isShortOf(m, maxMedianRatio, maxBulkRatio)
+	if v.Skewed {
+		isAbove, isBelow = b.median > maxSkewedMedianRatio*m, maxSkewedMedianRatio*b.median < m
+	}
+
+	switch decile := v.NinthDecile; {
+	case decile > 0 && max(b.high/decile, decile/b.high) > maxDecileRatio:
+		return fmt.Sprintf("its ninth decile is about %s, and the dictionary's %s, so the time may have another unit",
+			plainNumber(roughly(b.high)), plainNumber(decile))
+	case m > 0 && isAbove:
 		return "its values are far above the dictionary's magnitude of " + plainNumber(m)
-	case m > 0 && b.isShortOf(m, maxMedianRatio, maxBulkRatio) && !areFewWhole(sizes, maxDraftedLevels):
+	case m > 0 && isBelow && !areFewWhole(sizes, maxDraftedLevels):
 		return "its values are far below the dictionary's magnitude of " + plainNumber(m)
 	case showsNearUnit && (b.isBeyond(m, near, maxFineBulkRatio) || b.isShortOf(m, near, maxFineBulkRatio)):
 		return fmt.Sprintf("its values are about %s times the dictionary's magnitude of %s", words.Significant(b.median/m, 2), plainNumber(m))

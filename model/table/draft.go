@@ -182,7 +182,13 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 		if v.Step > 0 {
 			fields = append(fields, "step = "+plainNumber(v.Step))
 		}
-		if v.Magnitude > 0 && v.Levels == nil {
+		switch {
+		case v.Levels != nil:
+		case v.NinthDecile > 0:
+			fields = append(fields, "ninth_decile = "+plainNumber(v.NinthDecile))
+		case v.Skewed:
+			fields = append(fields, "magnitude = "+plainNumber(v.Magnitude), "skewed = true")
+		case v.Magnitude > 0:
 			fields = append(fields, "magnitude = "+plainNumber(v.Magnitude))
 		}
 		if v.Missing != nil {

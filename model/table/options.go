@@ -18,6 +18,8 @@ type Options struct {
 	// AsksDoubts makes decisions of the cells that can be read, but probably mean something else, such as a sodium of 999. It is for a
 	// study that has yet to begin.
 	AsksDoubts bool
+	// Validates says that the table is a helper's, so that its codes must also pass as those of new patients.
+	Validates bool
 	// IsUnchecked reads damaged text too, as a snapshot of a release up to 0.17.0 may have it.
 	IsUnchecked bool
 	// GuessedPatient is the column that an import has taken for the patients'. It holds for its snapshot, and for later exports that have it.

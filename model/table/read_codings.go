@@ -54,6 +54,9 @@ func (o *loader) checkCodings() {
 			clear(t.fates) // nothing is replaced, since the study waits
 		}
 	}
+	if options.Validates {
+		o.decideNewCodings()
+	}
 }
 
 // doubtShiftedCodes asks about open levels that seem to be numbered from elsewhere, as 1 to 4 for 0 to 3. The further code would get its

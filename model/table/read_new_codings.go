@@ -21,13 +21,14 @@ func (o *loader) decideNewCodings() {
 	for i := range o.report.Findings {
 		f := &o.report.Findings[i]
 		t := o.byName[f.Variable]
-		if f.unknownTexts == nil || t.variable == nil || t.variable.Levels == nil || t.plain == nil {
+		if f.unknownTexts == nil || t.variable == nil || t.variable.Levels == nil || t.plain == nil || f.Decide && !o.mapping.Options.isNew {
 			continue
 		}
 
 		var own []string
 		for _, one := range f.unknownTexts {
-			if t.isTelling(one) && (!meansUnknown(one.text) || one.text == "-1") { // −1 and 1 are a usual coding
+			isConfirmed := slices.Contains(o.mapping.confirmed(t.name), one.text)
+			if t.isTelling(one) && !isConfirmed && (!meansUnknown(one.text) || one.text == "-1") { // −1 and 1 are a usual coding
 				own = append(own, one.text)
 			}
 		}
@@ -49,7 +50,7 @@ func (o *loader) decideNewCodings() {
 				}
 			}
 		case slices.ContainsFunc(own, meansLevel):
-		case hasNoLevel && len(own) > 1 && len(own) <= len(v.Levels)+1: // as 1, 2 and 9 for F and M
+		case hasNoLevel && len(own) > 1 && len(own) <= len(v.Levels)+1 && (t.open == nil || v.mayBeCodedAs(own)): // as 1, 2 and 9 for F and M
 		default:
 			continue
 		}
@@ -63,6 +64,17 @@ func (o *loader) decideNewCodings() {
 		}
 		*f = o.codingDecision(t, own, meanings)
 	}
+}
+
+// mayBeCodedAs reports whether texts in place of all open levels are likelier codes for them than further levels, such as other diagnoses:
+// the variable is a flag, or numbers stand for words, or words for numbers.
+func (v *Variable) mayBeCodedAs(texts []string) bool {
+	isFlag := len(v.Levels) == 2 && slices.ContainsFunc(v.Levels, func(level string) bool { return len(completeFlag(level)) == 2 })
+	isWord := func(text string) bool {
+		_, isNumber := parseAnyNumber([]byte(text), '.')
+		return !isNumber
+	}
+	return isFlag || slices.ContainsFunc(v.Levels, isWord) != slices.ContainsFunc(texts, isWord)
 }
 
 // hasShiftedCodes reports whether a category's numbered codes seem to begin elsewhere, so that those which fit are misread: the code at
@@ -105,16 +117,7 @@ func (o *loader) decideNewFlag(t *target) {
 
 // codingDecision asks for the meanings of some codes, of which the model lacks those in own. A meaning that is not evident is "…".
 func (o *loader) codingDecision(t *target, own []string, meanings map[string]string) Finding {
-	for text, to := range o.mapping.Recode[t.name] { // a mapping has one line for a variable
-		if _, isAsked := meanings[text]; !isAsked {
-			meanings[text], _ = plainText(to)
-		}
-	}
-	var pairs []string
-	for _, text := range sortedKeys(meanings) {
-		pairs = append(pairs, tomlKey(text)+" = "+tomlText(meanings[text]))
-	}
-
+	line := o.mapping.recodeLineOf(t.name, sortedKeys(meanings), meanings)
 	levels := t.variable.Levels
 	if levels == nil {
 		levels = []string{"0", "1"}
@@ -125,7 +128,7 @@ func (o *loader) codingDecision(t *target, own []string, meanings map[string]str
 		Variable: t.name,
 		Message: fmt.Sprintf("has %s, which the model lacks, so column %q seems to have another coding", words.And(tomlTexts(own)),
 			t.plain.name),
-		Hint: fmt.Sprintf(`say whether each code means %s or missing (""): recode.%s = { %s }`, strings.Join(tomlTexts(levels), ", "),
-			tomlKey(t.name), strings.Join(pairs, ", ")),
+		Hint:    fmt.Sprintf(`say whether each code means %s or missing (""): %s`, strings.Join(tomlTexts(levels), ", "), line),
+		Answers: []Answer{{`these are their meanings, with "" for missing`, line}},
 	}
 }

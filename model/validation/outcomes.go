@@ -58,6 +58,8 @@ type file struct {
 	unit     string
 	isBinary bool
 
+	ninthDecile float64 // of a survival time, or 0
+
 	model   *fitted.Model
 	layout  *table.Layout
 	unused  []string // the headers that the model does not read
@@ -132,6 +134,8 @@ func (f file) read(v table.Variable) (*table.Table, error) {
 	for _, finding := range report.Findings {
 		switch {
 		case finding.Variable != v.Name:
+		case finding.IsDoubt:
+			return nil, fmt.Errorf("%s: %s: %s", v.Name, finding.Message, finding.Hint)
 		case finding.Decide:
 			return nil, fmt.Errorf("%s: %s", v.Name, finding.Message)
 		case finding.IsOnLimits(): // leaving out the most extreme outcomes would bias the score
@@ -236,7 +240,7 @@ func (f file) readNumbers(e formula.Expr) (found outcomes, err error) {
 	stray := 0
 	columns := map[string]formula.Column{}
 	for _, name := range e.Names() {
-		if t, err = f.read(table.Variable{Name: name, Unit: f.unit, Range: table.NoRange}); err != nil {
+		if t, err = f.read(table.Variable{Name: name, Unit: f.unit, Range: table.NoRange, NinthDecile: f.ninthDecile}); err != nil {
 			return found, err
 		}
 		if err := checkNumbers(name, t.Columns[name]); err != nil {

@@ -30,7 +30,7 @@ func OfTable(ctx context.Context, m *fitted.Model, source *table.Mapping) (*Scor
 	}
 
 	inputs := m.Dictionary.Only(NeededVariables(m)).Variables
-	DropOtherCodings(report, inputs)
+	DropOtherQuestions(report, inputs)
 	if err := report.Err(); err != nil {
 		return nil, nil, err
 	}
@@ -67,10 +67,13 @@ func ToleranceOf(m *fitted.Model) *table.Tolerance {
 	return &table.Tolerance{Selecting: population.Names(), Codes: m.Network.MissingCodes(), Predicts: true, OpenLevels: m.Network.OpenLevels}
 }
 
-// DropOtherCodings removes the findings on how a variable is coded, unless it is one of the inputs.
-func DropOtherCodings(r *table.Report, inputs []table.Variable) {
+// DropOtherQuestions removes the questions on a variable's codes, decimal mark and unit, unless the inputs need it.
+func DropOtherQuestions(r *table.Report, inputs []table.Variable) {
 	r.Findings = slices.DeleteFunc(r.Findings, func(f table.Finding) bool {
-		return f.IsCoding && !slices.ContainsFunc(inputs, func(v table.Variable) bool { return v.Name == f.Variable })
+		needs := func(v table.Variable) bool {
+			return v.Name == f.Variable || v.Value != nil && slices.Contains(v.Value.Names(), f.Variable)
+		}
+		return (f.IsCoding || f.IsDoubt) && !slices.ContainsFunc(inputs, needs)
 	})
 }
 

@@ -8,8 +8,10 @@ import (
 	"math"
 
 	"consilium/internal/base/words"
+	"consilium/model/analysis"
 	"consilium/model/analysis/result"
 	"consilium/model/fitted"
+	"consilium/model/nnetcall"
 	"consilium/model/table"
 )
 
@@ -58,6 +60,13 @@ func Covers(m *fitted.Model) bool {
 		return survivalFormula(m) != nil
 	}
 	return m.Network != nil && (m.Scale == fitted.Probability || m.Scale == fitted.Value)
+}
+
+// MayCover reports whether a question is of a kind whose models [Covers] may accept.
+func MayCover(question string) bool {
+	call, _ := analysis.Parse(question)
+	_, isNetwork := nnetcall.Read(question)
+	return isNetwork || call.Text == "coxph"
 }
 
 // NameOutcome returns the outcome of a model that [Covers] accepts, such as died or Surv(days, died).

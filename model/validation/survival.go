@@ -99,7 +99,7 @@ func (f file) readSurvival() (found outcomes, headers []string, err error) {
 	time := f
 	time.outcome, time.unit, time.isBinary = arguments[0], "", false
 	if b := f.model.Baseline; b != nil && time.outcome.Kind == formula.Name {
-		time.unit = b.Unit
+		time.unit, time.ninthDecile = b.Unit, b.NinthDecile
 	}
 	times, headers, err := time.findAndRead()
 	switch {

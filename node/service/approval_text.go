@@ -112,6 +112,9 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 		shown.Earlier, _ = j.Sums.Earlier() // the line "Earlier" says if some are unknown
 	}
 	shown.Implausible = slices.Concat(describeOutOfRange(p, j), describeOutcomes(j), describeEqualRows(j))
+	if !shown.State.Closed() && (shown.State != proposal.Running || shown.Mine == "") { // a running study's page is read every second
+		shown.Implausible = append(shown.Implausible, j.ForecastValidation(ctx)...)
+	}
 
 	folder := folderChoice{j.Place, p.Spec}
 	folder.describe(&shown.Provenance)

@@ -426,6 +426,8 @@ func definition(v *table.Variable) string {
 	}
 	if v.Magnitude > 0 && v.Range == table.NoRange {
 		name += fmt.Sprintf(", about %v", v.Magnitude)
+	} else if v.NinthDecile > 0 && v.Range == table.NoRange {
+		name += fmt.Sprintf(", up to about %v for most", v.NinthDecile)
 	}
 	if v.Value != nil {
 		name += " (calculated: " + v.Value.String() + ")"

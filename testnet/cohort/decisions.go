@@ -44,8 +44,8 @@ func UndecidedInParts(file string, err error) error {
 	return table.WithQuestions(err, questions)
 }
 
-// CheckUnits compares the hospitals' parts of a file in some variables of its draft. Their nodes cannot notice another unit in a variable
-// without a magnitude, and the whole file gives none if it mixes very different units.
+// CheckUnits compares the hospitals' parts of a file in some variables of its draft. Their nodes may miss another unit, since the
+// magnitude of the whole file can lie between two units. The ninth decile of a survival time is that of the smaller unit.
 func (p *Parts) CheckUnits(ctx context.Context, file string, drafted *table.Dictionary, variables []string) error {
 	_, _, reports, err := readUndecided(ctx, "", p.Mappings, Asked{})
 	if err != nil { // the nodes have read the parts, so only this draft has failed
@@ -54,7 +54,7 @@ func (p *Parts) CheckUnits(ctx context.Context, file string, drafted *table.Dict
 
 	isSettled := func(f table.Finding) bool {
 		v := drafted.Called(f.Variable)
-		return !f.IsUnit || v == nil || v.Magnitude > 0 || !slices.Contains(variables, v.Name)
+		return !f.IsUnit || v == nil || v.NinthDecile > 0 || !slices.Contains(variables, v.Name)
 	}
 	for _, r := range reports {
 		r.Findings = slices.DeleteFunc(r.Findings, isSettled)

@@ -18,12 +18,12 @@ import (
 // DictionaryText returns a dictionary.toml for the tables as they are in memory: codes are resolved, and computed variables are
 // columns like any other.
 func (c *Cohort) DictionaryText() ([]byte, error) {
-	return c.entriesText(c.Dictionary.Entries(nil))
+	return entriesText(c.Dictionary.Entries(nil))
 }
 
 // SourceDictionary returns a dictionary.toml for the files from which the dictionary was drafted.
 func (c *Cohort) SourceDictionary() ([]byte, error) {
-	// Unlike Entries, the dictionary's JSON has the codes, and the texts that mean missing.
+	// Unlike Entries, the dictionary's JSON has the codes, the magnitudes, and the texts that mean missing.
 	var whole struct {
 		Missing   []string      `toml:"missing,omitempty"`
 		Variables []table.Entry `toml:"-"`
@@ -39,12 +39,12 @@ func (c *Cohort) SourceDictionary() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	variables, err := c.entriesText(whole.Variables)
+	variables, err := entriesText(whole.Variables)
 	return append(head, variables...), err
 }
 
 // entriesText writes variables as tables of a dictionary.toml.
-func (c *Cohort) entriesText(entries []table.Entry) ([]byte, error) {
+func entriesText(entries []table.Entry) ([]byte, error) {
 	var text bytes.Buffer
 	for _, entry := range entries {
 		// An entry's JSON has the keys of the file, without the empty ones.
@@ -57,11 +57,6 @@ func (c *Cohort) entriesText(entries []table.Entry) ([]byte, error) {
 			return nil, err
 		}
 		delete(keys, "name")
-
-		// A drafted range covers all tables, so only the magnitude lets a node notice that its own has another unit.
-		if v := c.Dictionary.Find(entry.Name); v.Magnitude > 0 && v.Levels == nil {
-			keys["magnitude"] = v.Magnitude
-		}
 
 		fmt.Fprintf(&text, "[variable.%q]\n", entry.Name)
 		if err := toml.NewEncoder(&text).Encode(keys); err != nil {

@@ -149,6 +149,9 @@ func checkForStudy(ctx context.Context, a *cli.App, f *CheckFlags) (*table.Repor
 	} else {
 		j, err = job.Check(ctx, place, s, m)
 	}
+	if err == nil && missing == nil && j.Helps() && s.Asks() {
+		return job.ReadAsHelper(ctx, m, s)
+	}
 	// The study can run, but has read no table, as when a task generates its rows. There is then no report, and the command succeeds
 	// unless no source is configured either: missing is then the advice to describe one.
 	if err == nil && j.Fit == nil {

@@ -17,8 +17,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/model/analysis"
 	"consilium/model/fitted"
-	"consilium/model/localfit"
-	"consilium/model/outofrange"
 	"consilium/model/table"
 	"consilium/model/validation"
 	"consilium/node/trainer"
@@ -34,6 +32,7 @@ type predictFlags struct {
 	plain    bool
 	mapping  string
 	encoding string
+	answers  []string
 	typed    string // the flags, each after a blank
 
 	mappingWarning string // that the mapping of the last import does not apply as it is
@@ -94,7 +93,15 @@ func NewPredict(a *cli.App) *cobra.Command {
 		},
 		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 			f.patients = args[0]
-			cmd.Flags().Visit(func(flag *pflag.Flag) { f.typed += " --" + flag.Name + "=" + words.Shell(flag.Value.String()) })
+			cmd.Flags().Visit(func(flag *pflag.Flag) {
+				values := []string{flag.Value.String()}
+				if flag.Name == cli.AnswerFlag {
+					values = f.answers
+				}
+				for _, value := range values {
+					f.typed += " --" + flag.Name + "=" + words.Shell(value)
+				}
+			})
 			if cmd.Flags().Changed("time") {
 				f.time = &time
 			}
@@ -114,6 +121,8 @@ func NewPredict(a *cli.App) *cobra.Command {
 	cmd.Flags().StringVar(&f.mapping, "mapping", "", "the table.toml by which FILE is read, instead of the home's mapping")
 	cmd.Flags().BoolVar(&f.plain, "plain", false, "read FILE without a mapping: it has the dictionary's names, units and levels")
 	cli.EncodingFlag(cmd, &f.encoding)
+	cmd.Flags().StringArrayVar(&f.answers, cli.AnswerFlag, nil, "a line of table.toml that answers a question on FILE, for this run; repeatable")
+	_ = cmd.Flags().SetAnnotation(cli.AnswerFlag, cli.TypedOnlyAnnotation, []string{}) // it exists
 	cmd.Flags().Float64Var(&time, "time", 0, "for a survival model without strata: predict the risk of the event up to this time")
 	cmd.Flags().BoolVar(&f.clip, "clip", false, "score a value out of range as the nearer end of the range, and mark its row in a column clipped")
 	return cmd
@@ -182,7 +191,6 @@ func predictByFile(ctx context.Context, a *cli.App, f *predictFlags) (*predictRe
 	}
 	r.printSummary(a, m, patients, columns, outside != nil)
 	r.warnOfInvalidValues(a, patients, values)
-	r.warnOfOtherScales(a, m, patients)
 	if err := r.write(ctx, a, f.out, patients, columns); err != nil {
 		return nil, err
 	}
@@ -264,20 +272,6 @@ func (r *predictReport) apply(ctx context.Context, m *fitted.Model, t *table.Tab
 	return columns, nil
 }
 
-// warnOfOtherScales names a network's inputs that lie far from its centres. It does not replace [newPatients.describeLargerUnits], since
-// the rounded centre of a skewed input can be 0, and skips what that has named.
-func (r *predictReport) warnOfOtherScales(a *cli.App, m *fitted.Model, patients *newPatients) {
-	if m.Network == nil {
-		return
-	}
-	for _, f := range localfit.Scales(m, patients.Table) {
-		if !m.Network.Tolerant || !outofrange.IsAtBottom(patients.Table, f.Input) {
-			a.Warnf("%s", f.Text)
-			r.Warnings = append(r.Warnings, f.Text)
-		}
-	}
-}
-
 // warnOfInvalidValues adds a warning with the variable and the lines of invalid values. People have read that in the
 // summary, but the clients get only the report. Both are told what became of the rows out of range.
 func (r *predictReport) warnOfInvalidValues(a *cli.App, patients *newPatients, predictions []float64) {
@@ -296,11 +290,9 @@ func (r *predictReport) warnOfInvalidValues(a *cli.App, patients *newPatients, p
 		a.Progressf("%s", warning)
 		r.Warnings = append(r.Warnings, warning)
 	}
-	for _, warning := range []string{patients.describeReplaced(predictions), patients.describeLargerUnits()} {
-		if warning != "" {
-			a.Warnf("%s", warning)
-			r.Warnings = append(r.Warnings, warning)
-		}
+	if warning := patients.describeReplaced(predictions); warning != "" {
+		a.Warnf("%s", warning)
+		r.Warnings = append(r.Warnings, warning)
 	}
 }
 

@@ -52,7 +52,8 @@ func (f *predictFlags) load(ctx context.Context, a *cli.App, d *table.Dictionary
 	}
 
 	choice.Mapping.Lenient = true
-	return choice.Mapping, data, nil
+	answered, err := choice.Mapping.KeyedBy(d).Answered(f.answers...)
+	return answered, data, err
 }
 
 func (f *predictFlags) namesMapping() bool {

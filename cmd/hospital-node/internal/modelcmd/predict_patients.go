@@ -10,6 +10,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
+	"consilium/model/localfit"
 	"consilium/model/table"
 	"consilium/model/validation"
 )
@@ -61,15 +62,20 @@ func readPatientsFor(ctx context.Context, model *fitted.Model, data []byte, m ta
 	if n := model.Network; n != nil && (n.Tolerant || n.Cutoff > 0) {
 		p.markReplaced(model)
 	}
+	if model.Network != nil { // its centres also show the unit of an input without a magnitude
+		for _, f := range localfit.Scales(model, p.Table) {
+			p.report.DoubtUnit(&m, model.Dictionary.Find(f.Input), f.Sign)
+		}
+	}
 	return p, p.undecided()
 }
 
 // undecided returns the decisions that the file needs before it is scored, or nil.
 func (p *newPatients) undecided() error {
-	validation.DropOtherCodings(p.report, p.inputs)
-	if slices.ContainsFunc(p.report.Findings, func(f table.Finding) bool { return f.IsCoding }) {
-		return fmt.Errorf("%w\nRecode the rows, or write that line into codes.toml and give --mapping codes.toml. If a mapping "+
-			"reads the rows already, begin with a copy of it", p.report.Err())
+	validation.DropOtherQuestions(p.report, p.inputs)
+	if questions := p.report.OpenQuestions(); questions != nil {
+		return table.WithQuestions(fmt.Errorf("%w\nCorrect the rows, or give such a line by --answer, or in a file by --mapping",
+			p.report.Err()), questions)
 	}
 	return p.report.Err()
 }

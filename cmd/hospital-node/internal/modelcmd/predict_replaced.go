@@ -88,18 +88,3 @@ func (p *newPatients) describeReplaced(predictions []float64) string {
 	}
 	return text
 }
-
-// describeLargerUnits names a tolerant network's inputs that seem to have a larger unit, or returns "". A drafted range often reaches
-// down to zero, so none of their values is replaced.
-func (p *newPatients) describeLargerUnits() string {
-	var names []string
-	for _, v := range p.inputs {
-		if p.replaced != nil && outofrange.IsAtBottom(p.Table, v.Name) {
-			names = append(names, v.Name)
-		}
-	}
-	if names == nil {
-		return ""
-	}
-	return fmt.Sprintf("All values of %s lie at the very bottom of the model's range. Check whether the file has another unit.", words.And(names))
-}

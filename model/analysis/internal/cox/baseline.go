@@ -137,7 +137,7 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 		}
 	}
 
-	b := &fitted.Baseline{Variable: p.Exit.Name, Unit: p.Exit.Unit, Step: p.Exit.Step}
+	b := &fitted.Baseline{Variable: p.Exit.Name, Unit: p.Exit.Unit, Step: p.Exit.Step, NinthDecile: p.Exit.NinthDecile}
 	step := p.pooledTable().Width(state)
 	total := 0.
 	add := func(time float64) {

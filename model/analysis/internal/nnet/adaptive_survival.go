@@ -31,7 +31,7 @@ func (n Network) addBaseline(m *fitted.Model, f adaptive.Fit) {
 	times, hazards := f.Baseline()
 	m.Scale = fitted.Hazard
 	m.Baseline = &fitted.Baseline{
-		Variable: n.time.Name, Unit: n.time.Unit, Followed: true, Competing: n.hasOtherCauses,
+		Variable: n.time.Name, Unit: n.time.Unit, NinthDecile: n.time.NinthDecile, Followed: true, Competing: n.hasOtherCauses,
 		Times: times, Hazards: num.Multiple(num.Exp(m.Network.Weights[0]), hazards),
 	}
 	m.Network.Weights[0] = 0
