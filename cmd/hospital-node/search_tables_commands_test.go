@@ -196,14 +196,19 @@ func (e *episode) checkNamedMapping(d *table.Dictionary) error {
 	return nil
 }
 
-// checkCutoffs checks that a private model marks absurd ages and, if noise cannot excuse it, that it cuts off few values of any number.
+// checkCutoffs checks that a private model asks about absurd ages and then marks them, and, if noise cannot excuse it, that it cuts off few values of any number.
 func (e *episode) checkCutoffs(d *table.Dictionary, n *fitted.Network) error {
 	if !e.has("--privacy") {
 		return nil
 	}
 
 	absurd := e.write("absurd.csv", e.ExportScaled(0, e.Rows(0), e.Columns[0], 1e6))
-	if out, err := e.run("predict", absurd, "--model", "model"); err != nil || out.refusal != nil || slices.Contains(out.Replaced, false) {
+	asked, err := e.runPredict(0, absurd)
+	confirms := confirmedUnit.FindString(fmt.Sprint(asked.refusal))
+	if err != nil || confirms == "" {
+		return cmp.Or(err, errors.New("predict does not ask for the unit of absurd ages"))
+	}
+	if out, err := e.runPredict(0, absurd, "--answer", confirms); err != nil || out.refusal != nil || slices.Contains(out.Replaced, false) {
 		return cmp.Or(err, out.refusal, errors.New("a private model marks no absurd age"))
 	}
 
@@ -220,10 +225,22 @@ func (e *episode) checkCutoffs(d *table.Dictionary, n *fitted.Network) error {
 	return nil
 }
 
+var confirmedUnit = regexp.MustCompile(`confirm\.\S+ = \["unit"\]`)
+
+// runPredict scores a file in a site's style, and gives the true answer to a question on the decimal mark.
+func (e *episode) runPredict(site int, file string, flags ...string) (commandOutput, error) {
+	command := append([]string{"predict", file, "--model", "model"}, flags...)
+	out, err := e.run(command...)
+	if line := e.Styles[site].DecimalLine(); strings.Contains(fmt.Sprint(out.refusal), line) {
+		return e.run(append(command, "--answer", line)...)
+	}
+	return out, err
+}
+
 // predict returns the predictions for a site's patients, by output and row.
 func (e *episode) predict(site int) ([][]float64, error) {
 	rows := e.Rows(site)
-	out, err := e.run("predict", e.write("patients.csv", e.Export(site, rows)), "--model", "model")
+	out, err := e.runPredict(site, e.write("patients.csv", e.Export(site, rows)))
 	switch {
 	case err != nil:
 		return nil, err

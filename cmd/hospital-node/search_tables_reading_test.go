@@ -195,7 +195,13 @@ func (e *episode) checkParts(s *study.Study, pooled string) error {
 func (e *episode) checkNewPatients(m *outcome.Model) error {
 	read := func(inputs []string, patients []int) error {
 		mapping := &table.Mapping{File: "new.csv", Lenient: true, Options: table.Options{Tolerance: &table.Tolerance{Predicts: true}}}
-		rows, report, _, err := table.ReadNew(e.t.Context(), e.Export(drawn.New, patients), mapping, m.Dictionary.Only(inputs))
+		data := e.Export(drawn.New, patients)
+		rows, report, _, err := table.ReadNew(e.t.Context(), data, mapping, m.Dictionary.Only(inputs))
+		if line := e.Styles[drawn.New].DecimalLine(); err == nil && strings.Contains(fmt.Sprint(report.Err()), line) {
+			e.excuse("predict asks for the decimal mark")
+			mapping, _ = mapping.Answered(line)
+			rows, report, _, err = table.ReadNew(e.t.Context(), data, mapping, m.Dictionary.Only(inputs))
+		}
 		switch {
 		case err != nil:
 			return err

@@ -46,6 +46,8 @@ func TestAHelperReadsTheFiguresOfPredictAndHandsOutNone(t *testing.T) {
 		{strings.Replace(rows, "readmitted", "colour", 1), "no column for the outcome readmitted"},
 		{strings.Replace(rows, "age,", "weight,", 1), "age: no column has this name"},
 		{strings.ReplaceAll(rows, ",yes\n", ",no\n") + strings.Repeat("70,male,never,27,6,141,65,50,140,11,yes\n", 4), "needs 5 patients"},
+		{regexp.MustCompile(`(?m)^(\d+),`).ReplaceAllString(rows, "${1}00,"), `confirm.age = ["unit"]`},
+		{rows + strings.Repeat("70,male,never,27,6,0,65,50,140,11,yes\n", 8), "sodium: is 0 in 8 rows"}, // which predict does not ask about
 		{rows, predicted},
 	} {
 		w.write("later.csv", c.rows)
@@ -64,5 +66,5 @@ func TestAPrivateDemoTakesAHelperWithATable(t *testing.T) {
 	t.Parallel()
 
 	w := newWorkspace(t, "guide")
-	w.expect(w.run(exitOK, "demo "+helpedByBern), "on aachen.csv, chur.csv and dresden.csv to predict")
+	w.expect(w.run(exitOK, "demo "+helpedByBern), "on aachen.csv, chur.csv and dresden.csv to predict", "The table fits")
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // answerLine matches the lines for table.toml in a decision that have no blank to fill in.
-var answerLine = regexp.MustCompile(`recode\.\w+ = \{[^…}]*\}|confirm\.\w+ = \[.*?\]|column\.\w+ = ""|decimal = "."`)
+var answerLine = regexp.MustCompile(`recode\.\w+ = \{[^…}]*\}|confirm\.\w+ = \[.*?\]|column\.\w+ = "(abs[^"]*)?"|decimal = "."`)
 
 // requireDoubt reads a table for a new study, and checks that its decision has a text, or that there is none if want is "". Each line
 // that the decision offers has to settle it, and a study that has begun must not be asked.
@@ -142,6 +142,9 @@ func TestAnotherUnitIsAskedAbout(t *testing.T) {
 		"a wide score":      {unbounded + "18", privateRead, around(44, 0.5), ""},
 		"sicker patients":   {unbounded + "1", privateRead, around(3, 0.4), ""},
 		"a skewed marker":   {unbounded + "10", privateRead, around(70, 1.5), ""},
+		"ng/l for µg/l":     {unbounded + "0.03, skewed = true", privateRead, around(50, 2.5), "far above"},
+		"µg/l for ng/l":     {unbounded + "30, skewed = true", privateRead, around(0.05, 2.5), "far below"},
+		"a slower ward":     {unbounded + "0.3, skewed = true", privateRead, around(3.3, 0.4), ""},
 		"a wide range":      {"range = [0, 40000], step = 0.01", tolerantRead, around(1.6, 0.4), ""},
 		"a children's ward": {unbounded + "100", privateRead, func(row int) float64 { return float64(row % 18) }, ""},
 		"a tail":            {"range = [0, 30]", tolerantRead, around(25, 0.3), ""},
@@ -183,14 +186,12 @@ func TestANarrowMeasurementHasTenMagnitudesToADecade(t *testing.T) {
 	}
 }
 
-func TestASkewedMarkerGetsNoMagnitude(t *testing.T) {
-	m := fileWith(t, "ward.csv", tableOf(around(20, 1.2)))
-	m.Options = Options{WithoutRanges: true, ListsCodes: true}
-	d, _, _, _, err := Together(t.Context(), []*Mapping{m}, nil)
-	require.NoError(t, err)
-
-	if got := d.Find("x").Magnitude; got != 0 {
-		t.Errorf("got the magnitude %v", got)
+func TestASkewedMarkerGetsARoughMagnitude(t *testing.T) {
+	for sd, isSkewed := range map[float64]bool{0.6: false, 1.2: true} {
+		d, _ := draftPrivately(t, fileWith(t, "ward.csv", tableOf(around(30, sd))))
+		if v := d.Find("x"); v.Magnitude != 30 || v.Skewed != isSkewed {
+			t.Errorf("got %+v, want the magnitude 30 and skewed %v", v, isSkewed)
+		}
 	}
 }
 

@@ -200,7 +200,7 @@ func (r *Report) DoubtUnit(m *Mapping, v *Variable, sign string) {
 	}
 
 	answers := []Answer{{"it has another unit, and is converted", columnLine(v.Name, r.source(m, v.Name, "%s * …"))}}
-	if v.NinthDecile == 0 { // no patient would be left without a survival time
+	if v.NinthDecile == 0 { // without its survival times it would have no patient
 		answers = append(answers, Answer{"this hospital does without it", columnLine(v.Name, "")})
 	}
 	answers = append(answers, Answer{"the values are right", m.confirmLine(v.Name, confirmedUnit)})

@@ -93,6 +93,33 @@ func TestEvenTwoNewPatientsWithOneAndTwoNeedADecision(t *testing.T) {
 	}
 }
 
+func TestOtherDiagnosesAreNoOtherCoding(t *testing.T) {
+	for _, c := range []struct {
+		levels, cells string
+		isAsked       bool
+	}{
+		{"'colon', 'rectum', 'stomach'", "liver|pancreas", false},
+		{"'colon', 'rectum'", "liver|pancreas", false},
+		{"'153', '154', '162'", "155|157", false},
+		{"'colon', 'rectum', 'stomach'", "1|2|3", true},
+		{"'F', 'M'", "nő|férfi", true},
+		{"'0', '1'", "1|2", true},
+	} {
+		d, m := parse(t, "[variable]\nx = { levels = ["+c.levels+"] }", "")
+		rows := []byte(invent("age,x", 60, func(row int) string { return "50," + inTurn(c.cells)(row) }))
+		m.Options = Options{Tolerance: &Tolerance{Predicts: true, OpenLevels: true}}
+		_, scored, _, err := ReadNew(t.Context(), rows, m, d)
+		require.NoError(t, err)
+
+		m.Options = Options{Tolerance: &Tolerance{IsPrivate: true, OpenLevels: true}, AsksDoubts: true, Validates: true}
+		_, forecast, err := Read(rows, m, d)
+		require.NoError(t, err)
+		if (scored.Err() != nil) != c.isAsked || (forecast.Err() != nil) != c.isAsked {
+			t.Errorf("%+v: new patients get %v, and a helper %v", c, scored.Err(), forecast.Err())
+		}
+	}
+}
+
 func TestShiftedCodesNeedADecision(t *testing.T) {
 	const dictionary = "[variable]\nx = { levels = ['0', '1', '2', '3'] }"
 	options := Options{Tolerance: &Tolerance{IsPrivate: true, OpenLevels: true}}

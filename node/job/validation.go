@@ -179,6 +179,22 @@ func Validate(ctx context.Context, home string, s *study.Study, models []*fitted
 	return append(lines, "The node sends these figures to nobody.")
 }
 
+// checkAsInTraining returns what a hospital with patients would have had to decide about a model's variables. It leaves their codes to the
+// model, which also knows the nominated levels.
+func checkAsInTraining(ctx context.Context, mapping *table.Mapping, s *study.Study, m *fitted.Model) error {
+	r, err := ReadAsHelper(ctx, mapping, s)
+	if err != nil {
+		return err
+	}
+	for _, q := range s.Questions() {
+		if q.Text == m.Question {
+			r.About(s.Variables(), q.Variables(), s.Population)
+		}
+	}
+	r.Findings = slices.DeleteFunc(r.Findings, func(f table.Finding) bool { return f.IsCoding })
+	return r.Err()
+}
+
 // describeScore returns a model's figures on a table with what casts doubt on them, or why there are none.
 func describeScore(ctx context.Context, s *study.Study, m *fitted.Model, t tables.Table) (lines []string, hasFigures bool) {
 	mapping, err := t.Mapping()
@@ -187,11 +203,7 @@ func describeScore(ctx context.Context, s *study.Study, m *fitted.Model, t table
 	}
 	score, inputs, err := validation.OfTable(ctx, m, mapping)
 	if err == nil && score != nil && s != nil {
-		var r *table.Report
-		if r, err = ReadAsHelper(ctx, mapping, s); err == nil { // the model has judged the codes, and knows the nominated levels too
-			r.Findings = slices.DeleteFunc(r.Findings, func(f table.Finding) bool { return f.IsCoding })
-			err = r.Err()
-		}
+		err = checkAsInTraining(ctx, mapping, s, m)
 	}
 	switch {
 	case err != nil:

@@ -50,6 +50,28 @@ func TestAHelperValidatesAtHomeEvenIfItOrItsTableComesLate(t *testing.T) {
 			f.resultsAt(0, "net")
 			f.start(helper)
 		},
+		"its first table does not fit": func(f *federation) {
+			file := filepath.Join(f.t.TempDir(), "months.csv")
+			require.NoError(f.t, os.WriteFile(file, []byte("age\n"+strings.Repeat("700\n850\n", 50)), 0o600))
+			_, err := tables.Add(f.t.Context(), f.Homes[helper], file)
+			require.NoError(f.t, err)
+
+			shown, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{Files: defaultTraining("net", "helpers = ['h5']\n", 3)})
+			require.NoError(f.t, err)
+			if text := f.read(helper, shown.Hash).Text; !strings.Contains(text, "can help, but") || !strings.Contains(text, "confirm.age") {
+				f.t.Errorf("its approver is not told of the unit:\n%s", text)
+			}
+			for i := 1; i < len(f.Homes); i++ {
+				f.wait(i, "net", proposal.Asked)
+				f.answer(i, "net", true)
+			}
+			if _, text := validated(f); !strings.Contains(text, "does not fit") {
+				f.t.Errorf("with ages in months it reads %q", text)
+			}
+			importTable(f)
+			_, err = job.RenewValidations(f.t.Context(), f.Homes[helper])
+			require.NoError(f.t, err)
+		},
 		"it imports its table later": func(f *federation) {
 			f.agree(defaultTraining("net", "helpers = ['h5']\n", 3))
 			if _, text := validated(f); !strings.Contains(text, "has imported no table") {

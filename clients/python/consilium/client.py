@@ -243,11 +243,11 @@ class Answer:
         """nobs, AIC, logLik and so on, as in glance() of R's broom. A table has none."""
         return self._field("glance") if "glance" in self.raw or "refused" in self.raw else {}
 
-    def predict(self, patients: Any, time: Optional[float] = None) -> Any:
+    def predict(self, patients: Any, time: Optional[float] = None, answers: Sequence[str] = ()) -> Any:
         """For new patients, in a DataFrame or a list of dicts: a probability, an expected number, or the hazard as a multiple of the
         average patient's, or the most probable of several levels. None or NaN where the study had no such patients. With time, a
         Cox model without strata gives the risk of the event up to then. Where that is interpolated, a warning says how far it can be
-        off, and a Series has the bounds in its `attrs`."""
+        off, and a Series has the bounds in its `attrs`. answers has the lines that answer questions on the patients."""
         if "refused" in self.raw or "model" not in self.raw:
             raise NoAnswer(self.raw.get("refused", f"the answer to {self.raw['question']} has no model that predicts for new patients"))
         is_frame = hasattr(patients, "to_csv")
@@ -260,7 +260,8 @@ class Answer:
                 with open(model[1], "w", encoding="utf-8") as file:
                     json.dump(self.raw["model"], file)
             at = [] if time is None else ["--time", repr(float(time))]
-            report = self._program("predict", "-", "--plain", *model, *at, text=text)
+            lines = [f"--answer={line}" for line in ([answers] if isinstance(answers, str) else answers)]
+            report = self._program("predict", "-", "--plain", *model, *at, *lines, text=text)
         found, levels = report["predictions"], report.get("levels")
         if levels:
             found = [None if index is None else levels[int(index)] for index in found]

@@ -165,7 +165,7 @@ confint.consilium_fit <- function(object, parm, level = 0.95, ...) {
 # is as in predict.coxph. With a time, a Cox model without strata gives the probability of the event up to then,
 # with the attributes bound.low and bound.high where that is interpolated.
 predict.consilium_answer <- function(object, newdata, type = c("link", "response", "lp", "risk"), reference = "strata", ...,
-                                     time = NULL) {
+                                     time = NULL, answers = character()) {
   no_other_arguments(...)
   if (!is.null(time) && !(is.numeric(time) && length(time) == 1 && missing(type) && missing(reference))) {
     fail("input", "time must be one number, and always gives a probability: leave out type and reference")
@@ -179,7 +179,8 @@ predict.consilium_answer <- function(object, newdata, type = c("link", "response
   }
 
   text <- utils::capture.output(write.csv(newdata, row.names = FALSE, na = ""))
-  found <- run(object$program, c("predict", "-", "--plain", object$where, if (!is.null(time)) c("--time", format(time, digits = 15))), text)
+  flags <- c(object$where, if (!is.null(time)) c("--time", format(time, digits = 15)), sprintf("--answer=%s", answers))
+  found <- run(object$program, c("predict", "-", "--plain", flags), text)
   p <- vapply(found$predictions, or_na, 0)
   if (length(p) != NROW(newdata)) { # an older node skips rows without values
     fail("failed", sprintf("the node returned %d predictions for %d rows: remove the rows without any value", length(p), NROW(newdata)))

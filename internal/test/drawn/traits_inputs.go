@@ -91,6 +91,8 @@ var inputTraits = map[string]trait{
 	"other-language":    doubtful(renamed("height", "Körpergröße")),
 	"other-unit":        doubtful(otherQuantity("Bilirubin (mg/l)", "Bilirubin (mg/dl)", 0.1)),
 	"silent-unit":       doubtful(silentUnit),
+	"skewed-unit":       doubtful(skewedUnit),
+	"new-decimals":      newDecimals,
 	"coded-gaps":        doubtful(codedGaps),
 	"other-sign":        doubtful(otherQuantity("MONO#", "MONO%", 1.1)),
 	"other-twins":       otherTwins,
@@ -195,6 +197,18 @@ func silentUnit(w *World) {
 	numbers("creatinine", "%.2f", func(w *World, _ int) float64 { return w.logNormal(0.1, 0.3) })(w)
 	factor := pick(w, 88.4, 10, 0.1)
 	w.last().cellAt[w.partner()] = func(x float64) string { return fmt.Sprintf("%.4f", factor*x) }
+}
+
+// skewedUnit is silentUnit for a marker whose values span several decades.
+func skewedUnit(w *World) {
+	numbers("troponin", "%.5f", func(w *World, _ int) float64 { return w.logNormal(-3, 1.6) })(w)
+	w.last().cellAt[w.partner()] = func(x float64) string { return fmt.Sprintf("%.2f", 1000*x) }
+}
+
+// newDecimals adds a number with three decimals, which the new patients' file has between semicolons.
+func newDecimals(w *World) {
+	normal("potassium", 4.2, 0.5, "%.3f")(w)
+	w.Styles[New].separator = ";"
 }
 
 // codedGaps adds a number that a third of a partner's patients lack, and for which its export has a code.

@@ -39,6 +39,9 @@ var outcomeTraits = map[string]trait{
 	"survival-days":   survival("0|1", 900, "%.0f"),
 	"survival-months": survival("1|2", 12, "%.0f"),
 	"survival-years":  survival("alive|dead", 3, "%.6f"),
+
+	"survival-unit":     partnersTimes(func(days float64) float64 { return days / 30.4 }),
+	"survival-negative": partnersTimes(func(days float64) float64 { return -days }),
 }
 
 const outcomeHeader = "result"
@@ -139,6 +142,16 @@ func censored(operator string, threshold float64, side string, limit float64) tr
 	return func(w *World) {
 		compared(operator, threshold)(w)
 		w.last().cellAt[w.random.IntN(Hospitals)] = textWhere(fmt.Sprint(side, limit), comparison(side, limit))
+	}
+}
+
+// partnersTimes returns a survival outcome whose times a partner writes otherwise.
+func partnersTimes(written func(days float64) float64) trait {
+	return func(w *World) {
+		survival("0|1", 900, "%.0f")(w)
+		times := w.Having(Outcome)[0]
+		w.doubt(times)
+		times.cellAt[w.partner()] = func(days float64) string { return fmt.Sprintf("%.0f", written(days)+0) }
 	}
 }
 

@@ -45,16 +45,6 @@ func TestPredictNamesAColumnInAnotherUnit(t *testing.T) {
 	}
 }
 
-func TestPredictNamesALargerUnitWithinTheRange(t *testing.T) {
-	inMonths := strings.Replace(tolerantModel, "[18, 90]", "[0, 1200]", 1)
-	for rows, want := range map[string]bool{"5,I,0\n17,I,0\n": true, "60,I,0\n204,I,0\n": false} {
-		_, _, notes := scoreRows(t, inMonths, "age,stage,dose\n"+strings.Repeat(rows, 10), false)
-		if strings.Contains(notes, "All values of age lie at the very bottom") != want {
-			t.Errorf("with %q, want a warning %v in:\n%s", rows, want, notes)
-		}
-	}
-}
-
 // The dose only selects the population, and a code is no value.
 func TestPredictGivesNoRiskWithoutAnyInput(t *testing.T) {
 	r, scored, _ := scoreRows(t, tolerantModel, "age,stage,dose\n,,0\n999,X,0\n,I,0\n", false)

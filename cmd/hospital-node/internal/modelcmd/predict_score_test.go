@@ -147,17 +147,6 @@ func TestPredictScoresTheOutcomeOfATableToml(t *testing.T) {
 	}
 }
 
-func TestPredictNamesAnInputFarFromTheModelsCentre(t *testing.T) {
-	rows := "x\n"
-	for i := range 40 {
-		rows += fmt.Sprintln(110 + i/2)
-	}
-	r, _, _ := scoreRows(t, modelOfOutcome("y", "value", ""), rows, false)
-	if want := "X is typically 120 here, but 12 in the model. Check its unit."; !slices.Contains(r.Warnings, want) {
-		t.Errorf("got %q, want %q", r.Warnings, want)
-	}
-}
-
 func TestPredictFindsAnOutcomeWhoseHeaderHasAUnit(t *testing.T) {
 	for _, c := range []struct{ outcome, level, headers, want string }{
 		{"y", "8", "Y (30 d),z", "AUC 0.78"},
