@@ -37,7 +37,7 @@ func TestPredictAsksForTheDecimalMarkAndTheUnit(t *testing.T) {
 		"thousands":         {regression(""), "2.1%d", "may be about one", `decimal = ","`, 2110},
 		"a skewed marker":   {regression(`, "magnitude": 1000, "skewed": true`), "%d", "far below", `column.x = "x * 100"`, 1000},
 		"pounds":            {regression(`, "magnitude": 56`), "1%d", "times the dictionary's magnitude", confirm, 110},
-		"above the centre":  {network(wide), "5%d", "typically 530 here, but 50 in the model", `column.x = "x / 10"`, 51},
+		"above the centre":  {network(wide), "5%d.5", "typically 530 here, but 50 in the model", `column.x = "x / 10"`, 51.05},
 		"below the centre":  {network(wide), "1.%d", "typically 1.3 here", confirm, 1.1},
 		"out of range":      {network(`"range": [0, 90]`), "5%d", "40 of 40 values lie outside", `column.x = "x / 10"`, 51},
 		"two decimals":      {model: regression(""), format: "2.%d", first: 2.1},
