@@ -101,6 +101,7 @@ func TestOtherDiagnosesAreNoOtherCoding(t *testing.T) {
 		{"'colon', 'rectum', 'stomach'", "liver|pancreas", false},
 		{"'colon', 'rectum'", "liver|pancreas", false},
 		{"'153', '154', '162'", "157|171", false},
+		{"'F', 'T'", "F|N|T", false},
 		{"'colon', 'rectum', 'stomach'", "1|2|3", true},
 		{"'F', 'M'", "nő|férfi", true},
 		{"'0', '1'", "1|2", true},

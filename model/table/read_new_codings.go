@@ -34,8 +34,8 @@ func (o *loader) decideNewCodings() {
 		}
 
 		v := t.variable
-		meansLevel := func(text string) bool {
-			return slices.ContainsFunc(v.Levels, func(level string) bool { return areSynonyms(text, level) })
+		meansLevel := func(text string) bool { // among open levels, a letter that the reader has left unlisted is a further one
+			return (t.open == nil || len(text) > 1) && slices.ContainsFunc(v.Levels, func(level string) bool { return areSynonyms(text, level) })
 		}
 		hasNoLevel := CountValues(t.column.Values, math.IsNaN) == len(t.column.Values)
 
