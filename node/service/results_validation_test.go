@@ -58,7 +58,7 @@ func TestAHelperValidatesAtHomeEvenIfItOrItsTableComesLate(t *testing.T) {
 
 			shown, err := NewClient(f.Homes[0]).Propose(f.t.Context(), Wanted{Files: defaultTraining("net", "helpers = ['h5']\n", 3)})
 			require.NoError(f.t, err)
-			if text := f.read(helper, shown.Hash).Text; !strings.Contains(text, "can help, but") || !strings.Contains(text, "confirm.age") {
+			if text := f.read(helper, shown.Hash).Text; !strings.Contains(text, "can help, but") || !strings.Contains(text, "another unit") {
 				f.t.Errorf("its approver is not told of the unit:\n%s", text)
 			}
 			for i := 1; i < len(f.Homes); i++ {
