@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"regexp"
 	"slices"
 	"strings"
@@ -21,7 +22,9 @@ var (
 		`^(n|no|nr|num|numero) (de )?(dossier|historia)`)
 	keyName = regexp.MustCompile(`(^| )(id|token|pseudonym)( |$)|.(identifier|key)$`)
 	// numberName is that of an identifier or of a count.
-	numberName = regexp.MustCompile(`.( nr| no| num| nbr|number|nummer)$|^(case|person|member|client|recipient|donor|mother|infant|child)$`)
+	numberName = regexp.MustCompile(`.( nr| no| num| nbr|number|nummer)$`)
+	// bearerName is that of a person's label or number.
+	bearerName = regexp.MustCompile(`^(case|person|member|client|recipient|donor|mother|infant|child)( (id|nr|no|num|number|code))?$`)
 	// otherName is that of something which patients share, or of a measurement, although its rows may agree.
 	otherName = regexp.MustCompile(`(^| )(` + places + `|` + professionWords + `|room|bed|type|group|pair|set|match(ed)?|` +
 		`(first|given|fore|vor) ?name|weight|income|salary|costs?|charges?|count)( ?(id|no|nr|num|number|code|name))?$|diagnos`)
@@ -135,7 +138,7 @@ func wordsOf(header string) string { return strings.Join(headingWords(header), "
 
 func isKeyName(header string) bool {
 	words := wordsOf(header)
-	return recordName.MatchString(words) || keyName.MatchString(words) || numberName.MatchString(words)
+	return recordName.MatchString(words) || keyName.MatchString(words) || numberName.MatchString(words) || bearerName.MatchString(words)
 }
 
 // declaredColumns returns the columns that a dictionary reads as identifiers. d may be nil.
@@ -189,9 +192,8 @@ func (s *sheet) keyColumns(hasTraits bool) (columns []*keyColumn) {
 	return columns[:min(len(columns), maxKeyColumns)]
 }
 
-// measuredText matches a number with decimals or with a unit, a limit, a band, a time of the day, and the common forms of dates.
-var measuredText = regexp.MustCompile(`^[-+<>≤≥=\[( ]*\d*([.,:]\d+)+( ?\D+)?$|^[-<>≤≥\[(]|^\d+ \D+$|` +
-	`^(\d{4}[-/]\d\d?[-/]\d\d?|\d\d?[-/.](\d\d?|\pL{3})[-/.]\d\d(\d\d)?)([ T].*)?$`)
+// measuredText matches a number with decimals or with a unit, a limit, a band, and a time of the day.
+var measuredText = regexp.MustCompile(`^[-+<>≤≥=\[( ]*\d*([.,:]\d+)+( ?\D+)?$|^[-<>≤≥\[(]|^\d+ \D+$`)
 
 // holdsKeys reports whether some distinct values are labels or serial numbers, and no measurements or dates. It sets isLabel, and clears
 // isKey for what may be a count.
@@ -203,7 +205,7 @@ func (c *keyColumn) holdsKeys(values map[string]bool) bool {
 		if x, isWhole := c.wholeNumber([]byte(text)); isWhole {
 			numbers = append(numbers, x)
 			formats.addInteger([]byte(text))
-		} else if measuredText.MatchString(text) {
+		} else if _, isDate := splitDate([]byte(text)); isDate || measuredText.MatchString(text) {
 			measured++
 		}
 	}
@@ -308,31 +310,46 @@ func (t *trait) compare(rows []int, tolerance float64) (steps, agreeing int) {
 	return steps, agreeing
 }
 
-// test reports whether the rows of most groups agree and, if so, the probability that neighbouring groups would agree as often. Equal
+// test reports whether the rows of most groups agree and, if so, about the probability that they do so by chance. Equal
 // values of a measurement, such as a hormone, agree no better than neighbouring ones.
 func (t *trait) test(groups [][]int, tolerance float64) (agrees bool, chance float64) {
 	var firsts []int
-	var repeated, alike, agreements int
+	var repeated, alike, allSteps, allAgreeing int
 	for _, group := range groups {
 		firsts = append(firsts, group[0])
 		if steps, agreeing := t.compare(group, tolerance); steps > 0 {
 			repeated++
+			allSteps += steps
+			allAgreeing += agreeing
 			if 10*agreeing >= 9*steps { // one of many rows may be mistyped
 				alike++
-				agreements += agreeing
 			}
 		}
 	}
 
 	agrees = float64(alike) >= minAgreement*float64(repeated)
 	steps, agreeing := t.compare(firsts, tolerance)
-	if common := float64(agreeing+1) / float64(steps+1); agrees && common <= maxCommon {
-		return true, math.Pow(common, float64(agreements))
+	common := float64(agreeing+1) / float64(steps+1)
+	if !agrees || common > maxCommon || !(float64(allAgreeing) > common*float64(allSteps)) {
+		return agrees, 1
 	}
-	return agrees, 1
+
+	// This is the likelihood ratio of one rate of agreement against two. Either may rest on few steps, if the trait is mostly missing.
+	apart := logLikelihood(allAgreeing, allSteps) + logLikelihood(agreeing, steps)
+	return true, math.Exp(logLikelihood(allAgreeing+agreeing, allSteps+steps) - apart)
 }
 
-// groups returns the rows of each value, in the order of the values.
+// logLikelihood is that of k successes in n trials, at their own rate.
+func logLikelihood(k, n int) float64 {
+	if k == 0 || k == n {
+		return 0
+	}
+	rate := float64(k) / float64(n)
+	return float64(k)*math.Log(rate) + float64(n-k)*math.Log(1-rate)
+}
+
+// groups returns the rows of each value, in the order of the values. Each value's rows are shuffled, since those of a table that is sorted
+// by age would otherwise follow each other in age.
 func (c *keyColumn) groups(roles []role) (groups [][]int) {
 	var rows []int
 	for index, key := range c.keys {
@@ -341,7 +358,7 @@ func (c *keyColumn) groups(roles []role) (groups [][]int) {
 		}
 	}
 	slices.SortFunc(rows, func(a, b int) int {
-		return cmp.Or(cmp.Compare(c.order[a], c.order[b]), cmp.Compare(c.keys[a], c.keys[b]), a-b)
+		return cmp.Or(cmp.Compare(c.order[a], c.order[b]), cmp.Compare(c.keys[a], c.keys[b]), cmp.Compare(shuffled(a), shuffled(b)))
 	})
 
 	start := 0
@@ -353,6 +370,8 @@ func (c *keyColumn) groups(roles []role) (groups [][]int) {
 	}
 	return groups
 }
+
+func shuffled(row int) uint64 { return rand.NewPCG(uint64(row), mixer).Uint64() }
 
 // joinsPatients reports whether the rows of each value are one patient's. Traits that agree beyond chance show that, whatever the
 // others do, since these may be a donor's or an infant's. Without such evidence, the values must be many, and have few rows each.
@@ -377,7 +396,13 @@ func (c *keyColumn) joinsPatients(roles []role, traits []*trait) bool {
 
 	hasFewRows := len(groups) >= 5*fewPatients && rows < maxRowsPerPatient*len(groups)
 	hasCommonLevel := largest >= minPrivateSharers && 20*largest > rows // as a list of diagnoses has, or "none" among remarks
-	return chance <= maxChance || c.isKey && (isMostlyDistinct || hasFewRows) || c.isLabel && allAgree && hasFewRows && !hasCommonLevel
+	switch {
+	case chance <= maxChance, c.isKey && isMostlyDistinct:
+		return true
+	case c.isKey:
+		return hasFewRows && (allAgree || bearerName.MatchString(wordsOf(c.column)))
+	}
+	return c.isLabel && hasFewRows && allAgree && !hasCommonLevel
 }
 
 // reportGuess says that the patients' column is a guess, or that a snapshot is read without the one that it would have today.

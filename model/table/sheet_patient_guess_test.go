@@ -46,6 +46,12 @@ func TestPatientsAreFoundUnderAnUnknownHeader(t *testing.T) {
 		lines[0] += "," + header
 		return strings.Join(lines, "\n") + "\n"
 	}
+	random := rand.New(rand.NewPCG(3, 4))
+	measured := func(header string, value, age func(row int) int) string {
+		return withOthersSex(invent(header+",age,crp", 600, func(i int) string { return fmt.Sprint(value(i), ",", age(i), ",1") }), "sex")
+	}
+	sorted := measured("pulse", func(int) int { return int(75 + 15*random.NormFloat64()) }, func(i int) int { return 20 + i/9 })
+	elderly := measured("time", func(int) int { return random.IntN(2000) }, func(int) int { return int(80 + 7.8*random.NormFloat64()) })
 	twice := func(header, format string) string {
 		return invent(header+",crp", 600, func(i int) string { return fmt.Sprintf(format+",1", 1+i/2) })
 	}
@@ -72,6 +78,10 @@ func TestPatientsAreFoundUnderAnUnknownHeader(t *testing.T) {
 		"a household":                  {visits("Family ID", pairs, once), "", "", 500},
 
 		"labels whose rows disagree": {withOthersSex(twice("drug", "D%d"), "sex"), "", "", 600},
+		"a pulse, sorted by age":     {sorted, "", "", 600},
+		"days of similar ages":       {elderly, "", "", 600},
+		"a physician":                {withOthersSex(twice("phy_id", "%d"), "sex"), "", "", 600},
+		"dates of SAS":               {twice("seen", "01JAN2%03d"), "", "", 600},
 		"days without traits":        {twice("time", "%d"), "", "", 600},
 		"overruled":                  {visits("COHKEY", serial, thrice), "", "patient = 'none'", 600},
 		"a facility":                 {visits("Unit Id", func(p person) any { return 410000 + 37*p.draw.IntN(24) }, once), "", "", 600},
