@@ -65,4 +65,31 @@ func TestAQuestionIsAnsweredByOneCommand(t *testing.T) {
 	w.expect(w.run(exitInput, approve+` --answer 'recode.pressure = { 0 = "low" }'`), "is not taken")
 	w.expect(w.run(exitOK, isReal), "Approved.", "500 patients")
 	w.expect(w.read("testnet/chur/table.toml"), "confirm.pressure = [0]\n")
+
+	// The text that came with a question could not list the table's new answers, so its answer approves nothing.
+	wards := func(name string, seed uint64, zeroEvery int, wards ...string) {
+		lines := strings.Split(strings.TrimSpace(pressures(seed, zeroEvery)), "\n")
+		text := lines[0] + ",ward\n"
+		for row, line := range lines[1:] {
+			text += line + "," + wards[row%len(wards)] + "\n"
+		}
+		w.write(name+".csv", text)
+	}
+	wards("bern", 2, 0, "east", "west", "south")
+	wards("chur", 3, 40, "east", "west", "harbour")
+	w.run(exitOK, "study stop "+name+" --home testnet/bern")
+	w.run(exitOK, "data add bern.csv --plain --home testnet/bern")
+	w.run(exitOK, "data add chur.csv --plain --home testnet/chur")
+	w.write("wards.toml", "[variable]\npressure = { range = [0, 300] }\nward = { levels = ['east', 'west', 'south'] }\ndied = { levels = ['no', 'yes'] }\n")
+	w.run(exitOK, "study propose --home testnet/bern --name wards --dictionary wards.toml"+flags)
+	approve = "study approve " + w.latestStudy("testnet/chur", 3) + " --home testnet/chur"
+	_, isReal = w.offered(w.run(exitFailed, approve))
+	w.expect(w.run(exitInput, isReal), "“harbour”", "not approved yet")
+	w.expect(w.run(exitOK, approve), "Approved.")
+
+	wards("chur", 3, 40, "east", "west", "cellar")
+	w.expect(w.run(exitOK, "data add chur.csv --home testnet/chur"), "waits for a new approval")
+	w.expect(w.run(exitFailed, approve), "the approver has not read")
+	wards("chur", 4, 40, "east", "west", "harbour")
+	w.expect(w.run(exitOK, "data add chur.csv --home testnet/chur"), "is already approved here")
 }

@@ -62,6 +62,9 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 
 // describeLateDecision says what has happened while a form was open, given the outcome of its reply. It returns nil if nothing has.
 func (p *Server) describeLateDecision(ctx context.Context, hash string, reply service.Reply, after *service.Listed, failure error) []string {
+	if errors.Is(failure, service.ErrUnseenTexts) {
+		return []string{"Your table has new answers, which all members would see.", "Please read them on the study's page, and decide again."}
+	}
 	if failure != nil {
 		if l, err := p.service.Look(ctx, hash); err == nil && l.State.Closed() && (reply.Approve || l.Mine != "no") {
 			return []string{"The study has ended in the meantime.", l.Now}

@@ -175,6 +175,8 @@ func (p *Server) view(f *service.Shown) studyView {
 	}
 	if f.Held && v.Examples != "" {
 		v.Starts = "The record lacks your statement, as after a restore. The study waits until you approve it again."
+	} else if f.Held && f.Nominates {
+		v.Starts = "Your approval does not cover all that is listed above. The study waits until you approve it again."
 	} else if f.Held {
 		v.Starts = "Another study of these patients has run since your approval. This one waits until you approve it again."
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 // weighed has the lines of `study show` that need an approver's judgement.
-var weighed = []string{"Your table", "Warning", "No table", "Limits", "Asked before", "Caution"}
+var weighed = []string{"Your table", "New answers", "Warning", "No table", "Limits", "Asked before", "Caution"}
 
 // weigh returns the risks that need an approver's judgement, each with what can be done about it.
 func (p *Server) weigh(f *service.Shown) (points []string) {

@@ -58,6 +58,9 @@ type Event struct {
 	Salted   bool             `json:"salted,omitempty"`   // Result is salted with a secret of the participants, and so the same in their exports
 	Note     string           `json:"note,omitempty"`     // a person's own file number; it leaves this hospital only with a receipt
 	Count    int              `json:"count,omitempty"`    // of messages refused, of members, or of the rounds that an outline has folded
+
+	// Nominations has keyed hashes of the table's texts that an approver has agreed to publish. An empty list is kept.
+	Nominations []string `json:"nominations,omitzero"`
 }
 
 // Sampled describes Gaussian sums over Poisson samples of the patients, from which their curve of Rényi differential privacy follows.

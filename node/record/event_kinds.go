@@ -5,7 +5,7 @@ const (
 	Started  Kind = "started"  // the node: Program, Settings, Roster
 	Stopped  Kind = "stopped"  // the node, by itself or by a person
 	Asked    Kind = "asked"    // a study was proposed: Hospital, Person, Purpose; if it arrives late, also its Roster or a Reason
-	Answered Kind = "answered" // by Hospital and Person: Answer, Reason, Shown; of its own yes also Table, Rows, Counts
+	Answered Kind = "answered" // by Hospital and Person: Answer, Reason, Shown; of its own yes also Table, Rows, Counts, Nominations
 	Lifted   Kind = "lifted"   // a disclosure rule of this hospital or its hold on a program, What, was switched off by Person, for Reason
 	Stated   Kind = "stated"   // by Person: the most Examples of one patient in a study whose epsilon protects examples
 	Began    Kind = "began"    // a study: Table, Rows, RowsUsed, Counts, Columns

@@ -77,5 +77,5 @@ func describeStatement(j *job.Job) string {
 
 // awaitsApproval reports whether a study's failure is mended by approving it again.
 func awaitsApproval(err error) bool {
-	return errors.Is(err, errLacksConsent) || errors.Is(err, job.ErrUnstated)
+	return errors.Is(err, errLacksConsent) || errors.Is(err, job.ErrUnstated) || errors.Is(err, ErrUnseenTexts)
 }

@@ -56,11 +56,7 @@ func (s *Service) rememberShown(name, id, text string) error {
 		return errors.New("the text that was read must be named by its SHA-256, in 64 hexadecimal digits: show the study again")
 	}
 
-	shown := shownText{id, text, s.versions.get(text)}
-	if before := s.shown[name]; before.Text == text && shown.Table.Hash == "" { // it was read before a restart
-		shown.Table = before.Table
-	}
-	s.shown[name] = shown
+	s.shown[name] = shownText{id, text, s.versionShown(name, id, text)}
 	data, err := json.Marshal(s.shown)
 	if err != nil {
 		return err
@@ -159,9 +155,7 @@ func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
 	both("Patients", patients)
 	either(Line{"Table", joinLines(from.Table, from.Replaced, from.Stale)},
 		Line{"Table", joinLines(tableDetails.ReplaceAllString(from.Table, ""), from.Replaced, from.Stale)})
-	nominations := j.DescribeNominations(shown.Spec)
-	shown.Nominates = nominations != ""
-	both("New answers", nominations)
+	both("New answers", shown.nominations.Text)
 	both("Your folder", joinLines(from.Folder...))
 	both("Archives", from.Archives)
 	both("Limits", joinLines(j.Limits()...))

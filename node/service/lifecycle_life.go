@@ -47,6 +47,8 @@ type studyLife struct {
 	failure localFailure
 	ending  lifeEnding
 
+	nominations nominationWatch
+
 	progress atomic.Pointer[job.Progress] // nil before the attempt's first step
 	included atomic.Pointer[protocol.Set] // the hospitals in the attempt's last sum
 	tracker  condition.Tracker

@@ -22,7 +22,8 @@ import (
 // returns the zero value. It runs in the main loop.
 func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 	state := study.State()
-	if state != proposal.Running && state != proposal.Waiting || !study.Approved().Has(s.hospital.Self) || s.signer.owesNo(study) {
+	if state != proposal.Running && state != proposal.Waiting || !study.Approved().Has(s.hospital.Self) || s.signer.owesNo(study) ||
+		s.holdOf(study) != nil {
 		return condition.Condition{}
 	}
 

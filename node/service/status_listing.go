@@ -301,6 +301,10 @@ func (s *Service) failureOf(study *proposal.Study, l Listed, c condition.Conditi
 		return localFailure{}
 	}
 
+	if hold := s.holdOf(study); hold != nil {
+		return localFailure{Err: hold}
+	}
+
 	failure := life.Failure()
 	if failure.Err == nil && c.Health != nil && c.Health.Failure != "" { // something keeps it from starting: see conditionOf
 		failure.Err = errors.New(c.Health.Failure)

@@ -62,7 +62,7 @@ func (s *Service) publishOverview() {
 		case state == proposal.Finished:
 		case s.signer.owesNo(study), mine != nil && mine.Stage == proposal.No:
 			o.ended[study.Name] = "this hospital has withdrawn from the study"
-		case mine == nil:
+		case mine == nil, s.holdOf(study) != nil:
 			o.undecided = append(o.undecided, study.Name)
 		case state == proposal.Waiting:
 			o.health = cmp.Or(o.health, s.conditionOf(study).Health)

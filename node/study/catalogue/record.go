@@ -68,6 +68,16 @@ func (h *History) Last(kind record.Kind) record.Event {
 	return record.Event{}
 }
 
+// Approval returns this hospital's latest approval that names its table, or the zero value.
+func (h *History) Approval() record.Event {
+	for _, e := range slices.Backward(h.Events) {
+		if e.Kind == record.Answered && e.Counts != nil { // only this hospital's approvals have them
+			return e
+		}
+	}
+	return record.Event{}
+}
+
 // Has reports whether the study has an event of a kind.
 func (h *History) Has(kind record.Kind) bool { return h.Last(kind).Kind == kind }
 

@@ -284,6 +284,10 @@ func (m *member) answer(name string, approve bool) error {
 	for _, consent := range shown.Consents {
 		reply.Accept = append(reply.Accept, consent.Code)
 	}
+	if m.ledger != nil && approve {
+		own := m.ledger.find(shown.Hash).parts[m.name]
+		m.ledger.update(func() { own.read += shown.Text })
+	}
 	_, err = m.client.Answer(m.t.Context(), name, reply)
 	if m.ledger != nil {
 		m.ledger.noteAnswer(m.name, shown.Hash, approve, err)

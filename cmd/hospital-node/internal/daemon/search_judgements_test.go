@@ -131,7 +131,7 @@ func (s *schedule) closeStudies() (open error) {
 			open = errors.Join(open, fmt.Errorf("%s is %s at %s: %s", l.Name, l.State, h.name, l.Now))
 			f := s.ledger.find(l.Hash)
 			isHopeless := s.hasLasted(answerer{h.name, f.id}, s.mayWaitForGood(l.Paused, l.Decisions))
-			if l.Mine == "" || askedConsents(l.Now) != nil {
+			if l.AwaitsDecision() {
 				s.decide(h, f)
 			} else if l.Mine == "yes" && (s.excuses.grant(waitsForGood, isHopeless) ||
 				s.excuses.grant(lostFile, s.awaitsLostFile(f, l)) || s.excuses.grant(forgottenSum, s.stallsOnForgottenSum(f, l))) {

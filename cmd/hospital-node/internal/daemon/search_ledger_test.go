@@ -43,6 +43,7 @@ type facts struct {
 // part is the truth about one hospital in a study.
 type part struct {
 	yes, no command
+	read    string               // the texts that its operator was shown before an approval
 	dealt   map[uint64]time.Time // by round, when its update first left
 
 	snapshot string    // with which it began, if known; see notePayments

@@ -44,6 +44,7 @@ var actions = []namedAction{
 	{"propose", 2, (*schedule).proposeStudy},
 	{"propose-private", 2, (*schedule).proposePrivateStudy},
 	{"repeat", 2, (*schedule).repeatProposal},
+	{"outgrow-approval", 1, (*schedule).outgrowApproval},
 	{"approve", 1, (*schedule).approveStudies},
 	{"leave", 3, (*schedule).leaveStudy},
 	{"stop", 2, (*schedule).stopStudy},

@@ -84,6 +84,8 @@ func (s *schedule) watchStudy(m *member, _ string, cfg *rounds.Config) {
 		return
 	}
 
+	s.checkNominationsWereRead(m, f)
+
 	// The driver's goroutine calls all of the following.
 	var models []string
 	reach := cfg.Reached

@@ -34,6 +34,7 @@ type dataAddReport struct {
 	Reused   bool     `json:"reused_mapping"`    // of that snapshot
 	Misfit   string   `json:"misfit,omitempty"`  // why the table does not fit the latest dictionary
 	Studies  []string `json:"studies,omitempty"` // the hashes of approved studies that will now read this table
+	Held     []string `json:"held,omitempty"`    // those of them that wait for a new approval
 
 	Mapping string `json:"mapping,omitempty"`         // the path of the mapping that applies, or "table.toml" for the home's
 	Dropped string `json:"dropped_mapping,omitempty"` // why that of the last import no longer does
@@ -179,12 +180,30 @@ func addData(ctx context.Context, a *cli.App, f *dataAddFlags) (*dataAddReport, 
 		a.Printf("%s\n", few)
 	}
 	for _, e := range studies.Entries {
-		if awaitsTable(home, e) {
-			r.Studies = append(r.Studies, e.Hash)
-			a.Printf("Study %s is already approved here, and will read this table.\n", e)
+		if !awaitsTable(home, e) {
+			continue
 		}
+
+		r.Studies = append(r.Studies, e.Hash)
+		if !hasUnseenTexts(ctx, home, e) {
+			a.Printf("Study %s is already approved here, and will read this table.\n", e)
+			continue
+		}
+		r.Held = append(r.Held, e.Hash)
+		a.Warnf("Study %s now waits for a new approval here, because this table has new answers that all members would see. "+
+			"`hospital-node study show %.12s` lists them.", e, e.Hash)
 	}
 	return r, nil
+}
+
+// hasUnseenTexts reports whether the current table would give a study nominations that its approval does not cover.
+func hasUnseenTexts(ctx context.Context, home string, e *catalogue.Entry) bool {
+	spec := e.Study.Spec
+	if !spec.Nominates() {
+		return false
+	}
+	j, _ := job.New(ctx, job.Place{Home: home, Roster: e.Roster, Self: e.Self}, spec, "") // `study show` reports the error
+	return !j.Nominations(spec).AreWithin(e.History().Approval())
 }
 
 // RenewValidations scores the models that a member has helped to train on the table that it has just imported.

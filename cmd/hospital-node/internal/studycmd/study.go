@@ -290,6 +290,7 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		reply.IsTextOld = true
 	}
 	listed, err := client.Answer(ctx, name, reply)
+	text := ""
 
 	// The node refuses the approval of a study that nobody has read. So it is shown, and approved by the hash of what was shown.
 	if unread := (*service.UnreadError)(nil); errors.As(err, &unread) && !unread.Other {
@@ -298,7 +299,11 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 			return nil, err
 		}
 		a.Printf("%s", strings.TrimSuffix(approvalText(a, shown), shown.Now+"\n")) // the state before the approval
-		reply.Hash = shown.Hash
+		if reply.IsTextOld && shown.Nominates && shown.AwaitsDecision() { // the text that the person has read could not list them
+			return nil, cli.BadInput(fmt.Errorf("the answer is saved, but %s is not approved yet. Read what all members would see, "+
+				"under \"New answers\", and if you agree: `hospital-node study approve %[1]s%s`", shown.Name, service.Flags(shown.Consents)))
+		}
+		reply.Hash, text = shown.Hash, shown.Text
 		listed, err = client.Answer(ctx, name, reply)
 	}
 	if err != nil {
@@ -315,7 +320,7 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		a.Printf("Approved. ")
 	}
 	a.Printf("%s\n", listed.Now)
-	return &Report{Listed: *listed}, nil
+	return &Report{Listed: *listed, Text: text}, nil
 }
 
 // writeNewFolder writes files, whose names have no folder, into a folder that must not exist yet.
