@@ -41,12 +41,15 @@ func TestAHelperReadsTheFiguresOfPredictAndHandsOutNone(t *testing.T) {
 		}
 	}
 
+	w.write("months.csv", regexp.MustCompile(`(?m)^(\d+),`).ReplaceAllString(rows, "${1}00,"))
+	w.expect(w.run(exitFailed, "data check --data months.csv --study "+name+home), `confirm.age = ["unit"]`)
+
 	// Each import renews the validation.
 	for _, c := range []struct{ rows, want string }{
 		{strings.Replace(rows, "readmitted", "colour", 1), "no column for the outcome readmitted"},
 		{strings.Replace(rows, "age,", "weight,", 1), "age: no column has this name"},
 		{strings.ReplaceAll(rows, ",yes\n", ",no\n") + strings.Repeat("70,male,never,27,6,141,65,50,140,11,yes\n", 4), "needs 5 patients"},
-		{regexp.MustCompile(`(?m)^(\d+),`).ReplaceAllString(rows, "${1}00,"), `confirm.age = ["unit"]`},
+		{w.read("months.csv"), `confirm.age = ["unit"]`},
 		{rows + strings.Repeat("70,male,never,27,6,0,65,50,140,11,yes\n", 8), "sodium: is 0 in 8 rows"}, // which predict does not ask about
 		{rows, predicted},
 	} {
