@@ -157,7 +157,7 @@ func (r *Round) closeDealers() error {
 	counted := r.committed.Minus(r.cfg.Barred)
 	dealers := counted.Minus(r.abstained)
 	if r.own.listed || commits && !r.hasPosted(Slot{Phase: Commit}) || dealers.Len() < r.minSet ||
-		r.awaitsDealers() || !r.cfg.admits(dealers) {
+		r.awaitsDealers() || !r.admits(dealers) {
 		return nil
 	}
 

@@ -93,7 +93,7 @@ func (b *byzantineAgreement) objectsTo(c choice) bool {
 		return !b.stalled() || !c.Holders.Within(r.freshAbstainers())
 	}
 
-	if b.lacksBoxes(c) || b.censors(c) || !r.cfg.admits(c.set()) || b.attests == r.attests && c.set().And(r.disputed(false)) != (Set{}) {
+	if b.lacksBoxes(c) || b.censors(c) || !r.admits(c.set()) || b.attests == r.attests && c.set().And(r.disputed(false)) != (Set{}) {
 		return true
 	}
 	return c.set().And(b.attests.toExclude()) != (Set{}) && r.heldFor(b).Minus(r.convicted).Len() >= r.minSet

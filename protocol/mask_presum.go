@@ -189,7 +189,7 @@ func (s *presum) retry() error {
 		// The roll call of the current attempt is still open. Close it once the wait for answers is over.
 		switch survivors, complete := a.survivors(); {
 		case !complete:
-		case survivors.Len() < r.minSet || !r.cfg.admits(survivors): // with copies the round can wait for a hospital to return
+		case survivors.Len() < r.minSet || !r.admits(survivors): // with copies the round can wait for a hospital to return
 			s.fallBack()
 		default:
 			a.close(survivors)
@@ -294,7 +294,7 @@ func (s *presum) delivered() (set Set) {
 func (s *presum) proposable() *attempt {
 	r := s.m.r
 	for _, a := range s.attempts {
-		if !a.choice.aborts() && s.holders[a.id].Len() >= r.t.LeastHolders() && a.set.And(r.convicted) == (Set{}) && r.cfg.admits(a.set) {
+		if !a.choice.aborts() && s.holders[a.id].Len() >= r.t.LeastHolders() && a.set.And(r.convicted) == (Set{}) && r.admits(a.set) {
 			return a
 		}
 	}

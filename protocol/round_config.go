@@ -25,6 +25,9 @@ type Config struct {
 	Admits func(Set) bool
 	// Required lists hospitals that are in every set that Admits accepts. It affects only how the round waits for them.
 	Required Set
+	// Awaits returns the hospitals without which this one admits no set for the time being, unless they abstain. It is called at every
+	// tick, and a hospital that it once omits is not awaited again in this round. It may be nil.
+	Awaits func() Set
 	// Barred lists hospitals that this one excludes from the sum even if they are connected.
 	Barred Set
 	// GoesOn reports whether the study continues after a round with this sum, and must give the same answer at every hospital; nil
@@ -92,9 +95,6 @@ func (c Config) Validate() error {
 	}
 	return nil
 }
-
-// admits applies Admits. The empty set, which ends a round without a sum, is always admitted.
-func (c Config) admits(s Set) bool { return c.Admits == nil || s == Set{} || c.Admits(s) }
 
 // Event is an input to a round: Received, Fetched, Trained, Computed, Ticked or Recalled.
 type Event interface{ event() }

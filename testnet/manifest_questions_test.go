@@ -83,9 +83,12 @@ func TestASweepKeepsTheRulesUnlessTheyAreLifted(t *testing.T) {
 		{"replay.release = '0.18.0'", "lm(age ~ ward)", false}, // its sweeps applied no rules
 	} {
 		manifest := fmt.Sprintf("%s\naway = 0\nruns = 1\ndata = 't.csv'\n[study]\ndictionary = 'd.toml'\nanalysis.q = %q\n", c.head, c.call)
-		text := sweepInto(t, "", write(t, manifest, files)).Text()
-		if strings.Contains(text, "--lift-rules") != c.isRefused || !c.isRefused && strings.Contains(text, "leave these runs out") {
-			t.Errorf("%q with %s, want a refusal: %t, in\n%s", c.head, c.call, c.isRefused, text)
+		report, err := SweepFile(t.Context(), write(t, manifest, files), SweepOptions{})
+		if (err != nil) != c.isRefused || c.isRefused && !strings.Contains(err.Error(), "--lift-rules") {
+			t.Fatalf("%q with %s: %v, want a refusal: %t", c.head, c.call, err, c.isRefused)
+		}
+		if text := report.Text(); strings.Contains(text, "0 of 1") != c.isRefused || strings.Contains(text, "leave these runs out") {
+			t.Errorf("%q with %s, want an unfinished run: %t, in\n%s", c.head, c.call, c.isRefused, text)
 		}
 	}
 }

@@ -64,6 +64,7 @@ type network struct {
 	injections    []*injection
 	lies          []protocoltest.Fault // the scenario's faults, in which each timed lie gets a last round when it ends
 	lastReturn    time.Time            // when a hospital last came back
+	hasWaited     bool                 // see limitWait
 	latestStep    string               // of the latest round that a hospital has entered
 	trainingSums  int                  // the rounds that were steps of an nnet
 	fatal         error
@@ -231,6 +232,7 @@ func (n *network) checkAnyFinished() error {
 func (n *network) checkProgress() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	n.limitWait()
 	wasPaused := !n.noQuorumSince.IsZero()
 	phase, lacking := n.trackPause()
 	switch {

@@ -137,6 +137,7 @@ func (h *hospital) injectFault(f *protocoltest.Fault, round uint64) {
 		warning = "" // once for all sides of a partition
 	}
 	h.network.track(f, round)
+	h.network.limitWait()
 
 	// Book the time that it has spent in its phase, while it still counts as present.
 	h.enterPhase(h.phase)

@@ -127,6 +127,9 @@ func (h *hospital) markStarted(l runningNode) {
 	h.unreachable = protocol.Set{}
 	n.applyPartitions()
 	l.SetMessageFaults(h.messageFaults())
+	if n.hasWaited {
+		l.EndWait()
+	}
 	h.enterPhase(protocol.Done)
 	n.emit(Event{
 		Hospital: h.name,

@@ -106,13 +106,32 @@ func (n *network) endBlockingFaults(temporary []*injection) {
 // the round and repeat it, unless it is one of the sums of consilium.pooled, which all need the same hospitals.
 func (n *network) patience(away protocol.Set) time.Duration {
 	s := n.scenario
+	prepares := slices.ContainsFunc(n.hospitals[1:], func(h *hospital) bool { return !h.isAbsent() && h.status.Awaited.And(away).Len() > 0 })
 	switch {
 	case s.workload.traits().waitsForAll:
 		return 0
-	case s.t.Parties-away.Len() < s.t.Quorum(), n.latestStep == model.StepStandardise && s.program == nil:
+	case prepares, s.t.Parties-away.Len() < s.t.Quorum(), n.latestStep == model.StepStandardise && s.program == nil:
 		return shortPause
 	}
 	return quorumWait
+}
+
+// limitWait stands in for the passing of a study's wait. The sums that prepare a private training wait for all that are due back, but
+// not for a hospital with patients whose fault is for good. The caller holds the network's lock.
+func (n *network) limitWait() {
+	hasPatients := func(p protocol.Party) bool { return !n.scenario.study.Helps(n.hospitals[p].name) }
+	lasting := n.ongoing(func(f *protocoltest.Fault) bool { return f.ForGood() && slices.ContainsFunc(f.Parties(), hasPatients) })
+	dueBack := n.ongoing(func(f *protocoltest.Fault) bool { return isAbsence(f) && !f.ForGood() })
+	if n.hasWaited || lasting == nil || dueBack != nil || n.now().Sub(n.lastReturn) < shortPause {
+		return
+	}
+
+	n.hasWaited = true
+	for _, h := range n.hospitals[1:] {
+		if h.node != nil {
+			h.node.EndWait()
+		}
+	}
 }
 
 func (n *network) quorumError(phase protocol.Phase) *QuorumError {
@@ -142,7 +161,7 @@ func (n *network) quorumLackingWithout(away protocol.Set) (protocol.Phase, bool)
 		if h.isAbsent() || h.finished || h.isByzantine() {
 			continue
 		}
-		if h.status.Needed > protocol.NewSet(h.status.Waiting...).Minus(away).Len() {
+		if h.status.Needs(away) {
 			return h.status.Phase, true
 		}
 	}

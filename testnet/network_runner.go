@@ -34,6 +34,8 @@ type runningNode interface {
 	SetMessageFaults(rig.MessageFaults)
 	// Freeze stops the node where it is, or lets it continue. The testnet holds its driver already.
 	Freeze(frozen bool)
+	// EndWait lets the sums that prepare a private training go on with a quorum.
+	EndWait()
 }
 
 // inProcessRunner runs nodes in this process.
@@ -65,6 +67,7 @@ func (r inProcessRunner) run(ctx context.Context, h *hospital, c *committee) ([]
 		Rounds: func(ctx context.Context, cfg *rounds.Config) context.Context {
 			cfg.Paillier = s.key.Of(h.party)
 			cfg.Linger = rig.Linger
+			cfg.WaitsUntil = running.Until
 			own := cfg.Progress
 			cfg.Progress = func(p rounds.Progress) {
 				own(p)
@@ -113,6 +116,7 @@ func (r inProcessRunner) open(h *hospital, c *committee) (*node.Hospital, error)
 // inProcessNode is a node in this process.
 type inProcessNode struct {
 	*node.Hospital
+	rig.Wait
 	onShares bool
 	sent     rig.SharesTraffic
 }

@@ -44,7 +44,8 @@ type SweepOptions struct {
 var ErrNoQuorum = errors.New("quorum not reached")
 
 // Sweep simulates the study of a manifest for each of its absence rates and seeds. Paths are relative to the current folder, and a
-// hospital without a name is named after its table. If no run finishes, Sweep returns the report with an error.
+// hospital without a name is named after its table. If no run finishes, or one refuses a question, Sweep returns the report
+// with an error.
 func Sweep(ctx context.Context, m Manifest, opt SweepOptions) (*sweep.Report, error) {
 	m.Members = slices.Clone(m.Members)
 	for i, member := range m.Members {
@@ -96,6 +97,9 @@ func runSweep(ctx context.Context, m Manifest, file input.File, opt SweepOptions
 		return nil, err
 	}
 	switch why, noQuorum := report.NoneFinished(); {
+	case report.Refusal() != "":
+		return report, fmt.Errorf("a study would refuse a question in %s. To sweep without the disclosure rules, add --lift-rules, or "+
+			"lift_rules = true to a manifest", report.Refusal())
 	case why == "" || report.Done < report.Planned:
 		return report, nil
 	case noQuorum:

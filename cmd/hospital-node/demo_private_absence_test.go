@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -50,7 +51,18 @@ func TestAPrivateDemoGoesOnWithoutAHospitalUnderEveryScheme(t *testing.T) {
 	}
 }
 
-func TestTheSumsBeforeAPrivateGradientGoOnWithoutAHospital(t *testing.T) {
+func TestTheSumsBeforeAPrivateGradientWaitForAHospitalThatReturns(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for _, flags := range []string{"--scheme paillier --drop 2@1:deal+11", "--scheme masked --drop 2@2+3s"} {
+		before, after, pauses := privateSets(t, flags)
+		if sets := slices.Concat(before, after); slices.Min(sets) != 4 || len(pauses) == 0 {
+			t.Errorf("%s: the sums have %v hospitals, want 4 after a pause; the pauses are %v", flags, sets, pauses)
+		}
+	}
+}
+
+func TestTheSumsBeforeAPrivateGradientGoOnWithoutAHospitalThatIsLost(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for flags, want := range map[string]int{
@@ -67,6 +79,17 @@ func TestTheSumsBeforeAPrivateGradientGoOnWithoutAHospital(t *testing.T) {
 	const ofThree = "demo ../../examples/dropouts/patients.csv --outcome readmitted --hospitals 3 --helper relay --drop 1@3"
 	if printed := typeCommand(t, exitInput, strings.Fields(ofThree)...); !strings.Contains(printed, "needs 4 of the 4") {
 		t.Errorf("two hospitals and a helper are not refused: %s", printed)
+	}
+}
+
+func TestASweepReportsTheWaitBeforeTheFirstGradient(t *testing.T) {
+	long.SkipIfShort(t)
+
+	for drop, want := range map[string]string{"2@2+2h": `4\.0 +8\d % +2\.[45] h`, "2@2": `3\.0 +9\d % +24 h`} {
+		printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--drop "+drop)...)
+		if !regexp.MustCompile(want).MatchString(printed) || !strings.Contains(printed, "for all, before the first gradient") {
+			t.Errorf("--drop %s: want a row with %q, and the cause of the pause, in\n%s", drop, want, printed)
+		}
 	}
 }
 

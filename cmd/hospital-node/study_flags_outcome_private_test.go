@@ -40,7 +40,7 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 		return w
 	}
 
-	for flags, inCount := range map[string]int{"--drop 2@train3": 4, "--drop 2@0+2": 3, "--fault corrupt:2@0": 4, "--outcome age": 4} {
+	for flags, inCount := range map[string]int{"--drop 2@train3": 4, "--drop 2@0+2": 4, "--fault corrupt:2@0": 4, "--outcome age": 4} {
 		own, exact := sweep(flags), sweep(flags+" --exact --rounds 4")
 		for _, file := range []string{"runs.csv", "rounds.csv", "hospitals.csv"} {
 			if got, want := strings.Fields(own.read(file))[0], strings.Fields(exact.read(file))[0]; got != want {

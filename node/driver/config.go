@@ -18,8 +18,11 @@ type Config struct {
 	Work Work
 	// Linger is how long to keep serving slower hospitals after the last round. The default is 10 seconds.
 	Linger time.Duration
-	// AwaitAll is how long the first round waits for all members to have started the study, before a quorum begins it.
-	AwaitAll time.Duration
+	// WaitsUntil returns until when the sums that prepare a private training wait for all hospitals with patients. If it is nil, they
+	// do not.
+	WaitsUntil func() time.Time
+	// Gathers holds the first of these rounds back for as long, until all members have started the study.
+	Gathers bool
 	// Serve keeps the node serving after the last round until the context ends.
 	Serve bool
 	// Leave, once it is closed, makes Run return as soon as no connected hospital needs this one to finish a round. It may be nil.
@@ -92,6 +95,8 @@ type Progress struct {
 	Certified protocol.Set // the hospitals whose updates are in the round's sum, from phase Open on
 
 	Waited map[protocol.Party]time.Duration // with Finished: how long the round has waited here for each hospital
+
+	WaitsUntil time.Time // for Status.Awaited
 
 	Purpose       Purpose // as in Step
 	TrainingRound int     // as Step.Trains

@@ -25,6 +25,8 @@ type Description struct {
 	Hybrid      bool   // whether scheme paillier uses hybrid encryption for long updates
 	SmallestSet int    // minimum number of hospitals in any sum, if higher than the roster's
 
+	Helpers protocol.Set // the members without patients
+
 	// Thresholds returns the thresholds of the rounds, given those of the roster. It must be idempotent. It has no default, so that a
 	// forgotten field cannot stand for the bare majority.
 	Thresholds func(protocol.Thresholds) protocol.Thresholds

@@ -21,6 +21,7 @@
 //   - gossip, exchange, audience, posts: how messages travel, to whom, and how they are kept for slower hospitals.
 //   - position, checkpoint, reached, follow*, recall: the replicated state, its storage, state transfer, and restored homes.
 //   - presence, deadlines: the inputs of package pacing, which decides whom a round waits for.
+//   - preparation: the wait for all hospitals before the first gradient of a private training.
 //   - absence: who was missing from the sums.
 //   - noise*: the steps of a training with differential privacy, each summed once and over enough hospitals.
 //   - difference, evidence: hospitals that compute something else, and proofs of misbehaviour.

@@ -320,7 +320,7 @@ func (n *Node) reportPhase() {
 		status.Indispensable = n.recallAwaits
 	}
 	n.pacer.Await(status, n.trained, n.uptime())
-	if isSameWait(status, n.lastReported) {
+	if isSameWait(status, n.lastReported) && (status.Awaited.Len() == 0 || n.Progress().WaitsUntil.Equal(n.waitsUntil())) {
 		return
 	}
 
@@ -337,7 +337,7 @@ func (n *Node) reportPhase() {
 }
 
 func isSameWait(a, b protocol.Status) bool {
-	return a.Phase == b.Phase && len(a.Waiting) == len(b.Waiting) && a.Training == b.Training &&
+	return a.Phase == b.Phase && len(a.Waiting) == len(b.Waiting) && a.Training == b.Training && a.Awaited == b.Awaited &&
 		a.Abstained == b.Abstained && a.Indispensable == b.Indispensable && a.Lost == b.Lost && a.Exhausted == b.Exhausted
 }
 

@@ -237,6 +237,7 @@ func (n *Node) report(p Progress) {
 	p.TrainingRound = n.step.Trains
 	p.Purpose = n.step.Purpose
 	p.Dealt = n.dealt
+	p.WaitsUntil = n.waitsUntil()
 	p.Smallest = n.study.smallestSet(n.step)
 	if n.step.IsOptional() { // the study continues without this sum
 		p.Smallest = n.study.SmallestSet

@@ -24,7 +24,7 @@ func (n *Node) offline() protocol.Set {
 // begun the round has seen them all, or has waited long enough, and needs this one for its quorum.
 func (n *Node) awaitsLatecomers() bool {
 	others := n.hospital.Others()
-	if n.round > 0 || n.uptime() >= n.cfg.AwaitAll || slices.ContainsFunc(others, n.pacer.HasHeard) {
+	if n.round > 0 || !n.cfg.Gathers || n.awaited().Len() == 0 || slices.ContainsFunc(others, n.pacer.HasHeard) {
 		return false
 	}
 
@@ -32,7 +32,7 @@ func (n *Node) awaitsLatecomers() bool {
 	if late.Len() == 0 {
 		return false
 	}
-	if status := (protocol.Status{Waiting: late.Parties()}); !isSameWait(status, n.lastReported) {
+	if status := (protocol.Status{Waiting: late.Parties(), Awaited: late}); !isSameWait(status, n.lastReported) {
 		n.lastReported = status
 		n.report(Progress{Step: n.step.Name, Status: status})
 	}

@@ -40,7 +40,7 @@ type driverState struct {
 	fetchingRound uint64          // the latest round whose position was requested
 	replaced      uint64          // one more than the last round that was restarted from the quorum's state
 	replacing     bool            // that state is being fetched
-	gathering     bool            // the first round waits for members: see Config.AwaitAll
+	gathering     bool            // the first round waits for members: see Config.Gathers
 
 	stepMark stepMark // of a private training
 	restart  restart
@@ -427,6 +427,7 @@ func (n *Node) roundConfig(d protocol.Description, scheme protocol.Scheme) (prot
 	cfg.Hold = n.forRound(n.parts.Hold)
 	cfg.Background = d.Scheme == protocol.SchemePaillier
 	cfg.Slack = n.slack()
+	cfg.Awaits = n.awaited
 	cfg.StepOpened = n.step.Charged > 0 && n.stepMark.Opened >= n.step.Charged
 
 	// The round asks whether another follows as soon as it has the sum. The result is kept for Node.apply.

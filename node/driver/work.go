@@ -45,6 +45,8 @@ type Terms struct {
 	LastSet int
 	// Skippable marks a charged step that Work.Apply passes over if it gets nil: see skipOpenedStep.
 	Skippable bool
+	// Prepares marks a sum before the first gradient of a private training: see Config.WaitsUntil.
+	Prepares bool
 
 	// Noise and Cost are for the Work and the Guard, which get them back with each Attempt.
 	Noise Noise

@@ -61,6 +61,8 @@ type Report struct {
 	LeftOut      string            `json:"left_out,omitempty"`     // see [Lag.LeftOutHere]
 	LastSums     map[string]Sum    `json:"last_sums,omitempty"`    // by hospital, the last that included its update
 
+	// StartsBy is when a private training that waits for hospitals in Awaited starts without them.
+	StartsBy time.Time `json:"starts_by,omitzero"`
 	// NoUpdateSince is set while this hospital follows the rounds but fails to compute its updates, as when its program crashes.
 	NoUpdateSince time.Time `json:"no_update_since,omitzero"`
 }
@@ -103,6 +105,9 @@ func (r *Report) Reasons() (sentences []string) {
 			return append(sentences, fmt.Sprintf("The study waits for %d more.", len(r.Awaited)-i))
 		}
 		sentences = append(sentences, fmt.Sprintf("%s %s.", words.Name(name), explanations[r.Awaited[name]]))
+	}
+	if !r.StartsBy.IsZero() {
+		sentences = append(sentences, DescribeWait(slices.Sorted(maps.Keys(r.Awaited)), r.StartsBy))
 	}
 	return sentences
 }

@@ -2,6 +2,7 @@ package health
 
 import (
 	"fmt"
+	"time"
 
 	"consilium/internal/base/words"
 )
@@ -25,6 +26,14 @@ type Pause struct {
 	Lost []string `json:"lost,omitempty"`
 	// Exhausted is set if the round has used up its messages on futile votes, and will never end either.
 	Exhausted bool `json:"exhausted,omitempty"`
+	// Until is set if enough hospitals are online, but a private training waits that long for all in Missing, before its first gradient.
+	Until time.Time `json:"until,omitzero"`
+}
+
+// DescribeWait says until when a private training waits for some hospitals.
+func DescribeWait(names []string, until time.Time) string {
+	return fmt.Sprintf("The training waits for %s until %s, and then goes on with a quorum.", words.And(words.Names(names)),
+		until.UTC().Format("2 January, 15:04 UTC"))
 }
 
 // IsFinal reports whether the pause will last whoever returns.
@@ -38,6 +47,8 @@ func (p *Pause) String() string {
 	case len(p.Lost) > 0:
 		return fmt.Sprintf("Paused: %s came back without the secret shares that this round needs. Waiting will not help.",
 			words.And(words.Names(p.Lost)))
+	case !p.Until.IsZero():
+		return "Paused: the first sums should cover all hospitals. " + DescribeWait(p.Missing, p.Until)
 	case p.Indispensable:
 		return "Paused: the hospitals that are online cannot finish this round, and repeating it could reveal an update."
 	}
@@ -55,7 +66,7 @@ func (p *Pause) String() string {
 
 // Sentences adds to String who is missing. subject is what waits for them, such as "Round 12".
 func (p *Pause) Sentences(subject string) string {
-	if len(p.Missing) == 0 || p.IsFinal() {
+	if len(p.Missing) == 0 || p.IsFinal() || !p.Until.IsZero() {
 		return p.String()
 	}
 

@@ -91,8 +91,8 @@ func (questions) about(j *Job) []string {
 	if texts := j.Nominations(j.Study).Text; texts != "" {
 		all = append(all, texts)
 	}
-	if wait := j.startWait(); wait > 0 && !j.began {
-		all = append(all, "the training begins once all members have started it, or with a quorum after "+words.ExactDuration(wait))
+	if wait, _ := j.Study.WaitFor(); j.Study.Prepares() && !j.began {
+		all = append(all, "until its first gradient the training waits for all members, and goes on with a quorum after "+words.ExactDuration(wait))
 	}
 	return all
 }

@@ -211,6 +211,8 @@ func (p *Follower) describeWait(last Progress) string {
 
 	round := cmp.Or(uint64(c.TrainingRound), last.Round)
 	switch {
+	case c.Paused != nil && !c.Paused.Until.IsZero():
+		return fmt.Sprintf("%s It is %s", c.Paused, line)
 	case !last.OnShares && last.Round == 0 && last.Phase == protocol.Describe:
 		return "Not started yet: " + line
 	case c.Paused != nil && c.Paused.IsFinal():

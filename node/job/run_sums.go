@@ -9,6 +9,7 @@ import (
 
 	"consilium/node"
 	"consilium/node/driver/attendance"
+	"consilium/node/health/condition"
 	"consilium/node/results/training"
 	"consilium/node/rounds"
 	"consilium/node/study"
@@ -31,8 +32,11 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		Recorded:  r.Hash,
 		TakesPart: r.TakesPart,
 	}
-	if r.ReplacesService { // the service waits before it runs a proposed study, and a testnet does not wait
-		cfg.AwaitAll = r.startWait()
+	if r.ReplacesService && r.Study.Prepares() { // the service and a testnet time the wait themselves
+		wait, _ := r.Study.WaitFor() // parsing has checked it
+		until := condition.WaitBegan(r.dir(), r.Hash, time.Now()).Add(wait)
+		cfg.WaitsUntil = func() time.Time { return until }
+		cfg.Gathers = true
 	}
 	// Only a study with a training program has no Work yet, since that is the running program.
 	if cfg.StudyWork == nil {
@@ -106,16 +110,6 @@ func (sums) run(ctx context.Context, r *run) (*Outcome, error) {
 		return o, errors.Join(r.runScript(ctx, o.State), r.trainAlone(ctx, o.State))
 	}
 	return o, nil
-}
-
-// startWait returns how long a study that is started by hand waits for all members. A private network chooses its features in its first
-// sums, and cannot repeat them for a hospital that is a minute late.
-func (j *Job) startWait() time.Duration {
-	if _, isPrivate := j.Work.(rounds.PrivateNetwork); !isPrivate {
-		return 0
-	}
-	wait, _ := j.Study.WaitFor() // parsing has checked it
-	return wait
 }
 
 // trainAlone trains the copy that a program may ask for by alone=True, and adds it to the results.

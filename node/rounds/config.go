@@ -26,8 +26,11 @@ type Config struct {
 	StudyWork StudyWork
 	// Linger is how long to keep serving slower hospitals after the last round. The default is 10 seconds.
 	Linger time.Duration
-	// AwaitAll is how long the first round waits for all members to have started the study, before a quorum begins it.
-	AwaitAll time.Duration
+	// WaitsUntil returns until when the sums that prepare a private training wait for all hospitals with patients. If it is nil, they
+	// do not.
+	WaitsUntil func() time.Time
+	// Gathers holds the first of these rounds back for as long, until all members have started the study.
+	Gathers bool
 	// Serve keeps the node serving after the last round until the context ends.
 	Serve bool
 	// SitOut makes the node follow a round whose log is damaged without dealing or opening, instead of stopping.
@@ -80,6 +83,8 @@ type Progress struct {
 	Certified protocol.Set // the hospitals whose updates are in the round's sum, from phase Open on
 
 	Waited map[protocol.Party]time.Duration // with Finished: how long the round has waited here for each hospital
+
+	WaitsUntil time.Time // for Status.Awaited
 
 	Purpose       Purpose
 	TrainingRound int // as Step.Trains
@@ -141,19 +146,20 @@ func (p *part) description(t protocol.Thresholds) driver.Description {
 // driverConfig returns the driver's form of the Config.
 func (p *part) driverConfig() driver.Config {
 	cfg := driver.Config{
-		Paillier:  p.Paillier,
-		Work:      p.driven(),
-		Linger:    p.Linger,
-		AwaitAll:  p.AwaitAll,
-		Serve:     p.Serve,
-		SitOut:    p.SitOut,
-		Replayer:  replayer(func(state []byte, sum protocol.Vector) ([]byte, error) { return p.StudyWork.Apply(state, sum, nil) }),
-		TakesPart: p.TakesPart,
-		Approved:  p.Approved,
-		Rejected:  p.Rejected,
-		Reached:   p.Reached,
-		Outages:   p.Outages,
-		Hooks:     p.Hooks,
+		Paillier:   p.Paillier,
+		Work:       p.driven(),
+		Linger:     p.Linger,
+		WaitsUntil: p.WaitsUntil,
+		Gathers:    p.Gathers,
+		Serve:      p.Serve,
+		SitOut:     p.SitOut,
+		Replayer:   replayer(func(state []byte, sum protocol.Vector) ([]byte, error) { return p.StudyWork.Apply(state, sum, nil) }),
+		TakesPart:  p.TakesPart,
+		Approved:   p.Approved,
+		Rejected:   p.Rejected,
+		Reached:    p.Reached,
+		Outages:    p.Outages,
+		Hooks:      p.Hooks,
 	}
 
 	if p.Sums != nil {
@@ -185,6 +191,7 @@ func progressOf(p driver.Progress) Progress {
 		Dealt:         p.Dealt,
 		Certified:     p.Certified,
 		Waited:        p.Waited,
+		WaitsUntil:    p.WaitsUntil,
 		Purpose:       p.Purpose,
 		TrainingRound: p.TrainingRound,
 		Smallest:      p.Smallest,

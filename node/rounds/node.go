@@ -6,6 +6,7 @@ import (
 
 	"consilium/node"
 	"consilium/node/driver"
+	"consilium/protocol"
 )
 
 // Node runs the rounds of one study at one hospital.
@@ -22,7 +23,14 @@ func New(h *node.Hospital, cfg Config) (*Node, error) {
 	}
 
 	p := &part{Config: cfg, hospital: h}
-	n, err := driver.New(h, p.description(h.Roster.Thresholds()), p.driverConfig())
+	d := p.description(h.Roster.Thresholds())
+	for _, party := range protocol.AllOf(h.Parties()).Parties() {
+		if cfg.Study.Helps(h.Name(party)) {
+			d.Helpers.Add(party)
+		}
+	}
+
+	n, err := driver.New(h, d, p.driverConfig())
 	if err != nil {
 		return nil, err
 	}

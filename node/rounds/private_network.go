@@ -42,6 +42,7 @@ func (w PrivateNetwork) Next(state []byte) (Step, bool, error) {
 		step.terms.Noise = driver.NoNoise
 	}
 	step.terms.Purpose = Purpose{Gives: sum.Gives, Number: sum.Number, Of: sum.Preparations}
+	step.terms.Prepares = sum.Number == 1 || sum.Preparations > 0 // DP-SGD has a single such sum
 	return step, step.Length > 0, err
 }
 

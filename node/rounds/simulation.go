@@ -21,3 +21,6 @@ func (s Step) Attempt(round uint64, state []byte, surplus int) driver.Attempt {
 // Contributors returns the only hospitals that may be in the sum of an optional step, such as a vote, and is empty for any other. An
 // optional step is never repeated: if its round ends without a sum, Work.Apply gets nil.
 func (s Step) Contributors() protocol.Set { return s.terms.Contributors }
+
+// Prepares reports whether the step comes before the first gradient of a private training: see Config.WaitsUntil.
+func (s Step) Prepares() bool { return s.terms.Prepares }

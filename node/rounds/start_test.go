@@ -10,6 +10,15 @@ import (
 	"consilium/node/study"
 )
 
+// preparing is work whose sums all prepare a private training.
+type preparing struct{ StudyWork }
+
+func (w preparing) Next(state []byte) (Step, bool, error) {
+	step, more, err := w.StudyWork.Next(state)
+	step.terms.Prepares = true
+	return step, more, err
+}
+
 func TestTheFirstRoundAwaitsAllForAsLongAsItIsTold(t *testing.T) {
 	const wait = 2 * time.Minute
 	for name, c := range map[string]struct {
@@ -23,11 +32,14 @@ func TestTheFirstRoundAwaitsAllForAsLongAsItIsTold(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			virtually(t, 4, study.Study{Rounds: 1, Tick: "100ms"}, func(t *testing.T, f *federation) {
 				f.wait = 10 * time.Minute
+				until := time.Now().Add(wait)
 				var once sync.Once
 				f.runAll(func(ctx context.Context, i int) ([]byte, error) {
 					clock.Sleep(ctx, c.delays[i])
 					cfg := f.config(i)
-					cfg.AwaitAll = wait
+					cfg.StudyWork = preparing{cfg.StudyWork}
+					cfg.Gathers = true
+					cfg.WaitsUntil = func() time.Time { return until }
 					cfg.Linger = 2 * time.Minute
 					cfg.Progress = func(p Progress) {
 						if i > 0 || p.Finished == nil || p.Finished.Unopened != "" {

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"consilium/internal/base/words"
+	"consilium/node/health/condition"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -65,12 +66,32 @@ func (s *Service) view() proposal.Sight {
 }
 
 // waitBegan returns since when a study has waited for its approvers. The first call starts that wait, and it does not run while a
-// required hospital has to upgrade.
+// required hospital has to upgrade. That of a private training also covers its preparation, so it outlasts a restart, and does not
+// start while another study has the turn.
 func (s *Service) waitBegan(study *proposal.Study) time.Time {
-	if _, known := s.approvedAt[study.ID]; !known || study.Whole && s.peers.incompatible(study).Len() > 0 {
+	_, known := s.approvedAt[study.ID]
+	switch {
+	case known && !(study.Whole && s.peers.incompatible(study).Len() > 0):
+	case !study.Spec.Prepares():
 		s.approvedAt[study.ID] = s.visits.now
+	case s.isQueued(study):
+		return s.visits.now
+	default:
+		s.approvedAt[study.ID] = condition.WaitBegan(s.hospital.StudyDir(study.Hash), study.ID, s.visits.now)
 	}
 	return s.approvedAt[study.ID]
+}
+
+// waitsUntil returns when the wait of a private training ends, and zero for any other study.
+func (s *Service) waitsUntil(study *proposal.Study) time.Time {
+	if !study.Spec.Prepares() {
+		return time.Time{}
+	}
+	own := s.waitBegan(study).Add(study.Wait)
+	if stated := study.WaitsUntil(); !stated.IsZero() && stated.Before(own) {
+		return stated
+	}
+	return own
 }
 
 func (s *Service) hasWaited(study *proposal.Study) bool {

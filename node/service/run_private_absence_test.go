@@ -69,17 +69,18 @@ func TestAPrivateTrainingGoesOnWithoutAHospitalThatLeaves(t *testing.T) {
 		scheme string
 		round  uint64
 		leave  func(*federation)
+		wait   string
 	}{
-		"it is lost in the count":       {"shamir", 0, lose},
-		"it is lost in the second sum":  {"masked", 1, lose},
-		"it withdraws in the third sum": {"shamir", 2, withdraw},
-		"it withdraws in a gradient":    {"masked", 14, withdraw},
+		"it is lost in the count":       {"shamir", 0, lose, "1m"},
+		"it is lost in the second sum":  {"masked", 1, lose, "1m"},
+		"it withdraws in the third sum": {"shamir", 2, withdraw, "24h"},
+		"it withdraws in a gradient":    {"masked", 14, withdraw, "24h"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := federationWithTables(t, 4)
 				stalled := f.stall(3, c.round)
-				f.agree(defaultTraining("net", fmt.Sprintf("scheme = %q\n", c.scheme), 3))
+				f.agree(defaultTraining("net", fmt.Sprintf("scheme = %q\nwait = %q\n", c.scheme, c.wait), 3))
 				stalled()
 				if l := f.wait(0, "net", proposal.Running); !l.EndsWithoutUs || f.wait(1, "net", proposal.Running).EndsWithoutUs {
 					t.Error("the proposer's no must end the study, and no other")
@@ -102,7 +103,7 @@ func TestACountThatFindsTooFewEndsTheStudyAndNamesTheAbsent(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := federationWithTables(t, 4)
 		stalled := f.stall(3, 0)
-		f.agree(defaultTraining("few", "", 0.05))
+		f.agree(defaultTraining("few", "wait = '1m'\n", 0.05))
 		stalled()
 		f.end(3)
 		if text := f.resultsAt(0, "few").Text; !strings.Contains(text, "too few patients") || !strings.Contains(text, "H4 was missing") {

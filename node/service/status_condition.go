@@ -47,6 +47,9 @@ func (s *Service) conditionOf(study *proposal.Study) condition.Condition {
 	}
 	if state == proposal.Waiting { // only a running study counts as paused
 		c = condition.Condition{Health: c.Health}
+		if c.Health != nil && len(c.Health.Awaited) > 0 && s.waitsUntil(study).After(s.visits.now) {
+			c.Health.StartsBy = s.waitsUntil(study).UTC()
+		}
 	}
 	if s.isQueued(study) {
 		life.Queue()

@@ -209,7 +209,7 @@ func (s *Service) describeWait(study *proposal.Study, c condition.Condition) str
 	switch {
 	case c.Paused != nil && s.describeFutility(study) != "":
 		return strings.TrimSuffix(s.describeFutility(study), ".")
-	case c.Paused != nil && c.Paused.Exhausted:
+	case c.Paused != nil && (c.Paused.Exhausted || !c.Paused.Until.IsZero()):
 		return strings.TrimSuffix(c.Paused.String(), ".")
 	case c.Paused != nil:
 		return c.Paused.String() + " It waits for " + cmp.Or(names, "this hospital")

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
+	"consilium/node/health"
 	"consilium/node/health/condition"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
@@ -95,7 +96,11 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 			return "Approved. " + blocked
 		}
 		if away := words.Names(s.hospital.Roster.Names(s.absentApprovers(study))); len(away) > 0 {
-			return fmt.Sprintf("Approved. The study starts when %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
+			text := fmt.Sprintf("Approved. The study starts when %s connected.", words.And(away)+words.Plural(len(away), " is", " are"))
+			if c.Health != nil && !c.Health.StartsBy.IsZero() {
+				text += " " + health.DescribeWait(away, c.Health.StartsBy)
+			}
+			return text
 		}
 		for _, other := range s.book.Studies() { // one runs at a time
 			if other.State() == proposal.Running {

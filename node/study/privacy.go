@@ -182,6 +182,9 @@ func (s *Study) Spent(t protocol.Thresholds, state []byte, wasStopped bool) floa
 // use DP-SGD, on secret random samples of the patients.
 func (s *Study) Samples() bool { return s.sampled != nil }
 
+// Prepares reports whether the study is a private training, whose sums before the first gradient wait for all hospitals.
+func (s *Study) Prepares() bool { return s.Samples() || s.Privacy != nil && s.Kind() == Program }
+
 // ProtectsExamples reports whether the study's epsilon covers each example of a script, and not each patient.
 func (s *Study) ProtectsExamples() bool {
 	return s.Privacy != nil && s.external != nil && s.external.bundle.ProtectsExamples()

@@ -160,5 +160,8 @@ func (c *Child) Traffic() node.Traffic {
 // CutOff disconnects the node from these hospitals, and reconnects it to all others.
 func (c *Child) CutOff(others protocol.Set) { c.Send(Order{CutOff: &others}) }
 
+// EndWait ends the node's [Wait].
+func (c *Child) EndWait() { c.Send(Order{EndsWait: true}) }
+
 // SetMessageFaults replaces the faults that the node applies to its outgoing messages.
 func (c *Child) SetMessageFaults(m MessageFaults) { c.Send(Order{Faults: &m}) }

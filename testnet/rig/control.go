@@ -35,6 +35,7 @@ type Control struct {
 	node         *node.Hospital
 	ended        sync.WaitGroup
 	faults       atomic.Pointer[MessageFaults]
+	wait         Wait
 }
 
 // JoinControl opens the inherited socket. 0 stands for none.
@@ -77,6 +78,7 @@ func (c *Control) Direct(ctx context.Context, o *node.Options, cfg *rounds.Confi
 
 	ctx = c.followOrders(ctx)
 	cfg.Linger = Linger
+	cfg.WaitsUntil = c.wait.Until
 	cfg.Hooks.IsBarrier = true
 	cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
 		return c.waitForPermission(ctx, Message{At: &Position{Round: round}})
@@ -239,6 +241,9 @@ func (c *Control) executeOrders() {
 
 		if o.Faults != nil {
 			c.faults.Store(o.Faults)
+		}
+		if o.EndsWait {
+			c.wait.EndWait()
 		}
 		if answer != nil {
 			close(answer)

@@ -44,6 +44,8 @@ type Order struct {
 	Answer uint64         `json:"answer,omitempty"`  // continue: the answer to the question of this number
 	CutOff *protocol.Set  `json:"cut_off,omitempty"` // from these hospitals, and from no others
 	Faults *MessageFaults `json:"mangle,omitempty"`  // faults that corrupt its messages, from now on
+
+	EndsWait bool `json:"ends_wait,omitempty"` // see [Wait]
 }
 
 // SharesOutcome is what a training on secret shares reports beside the model.

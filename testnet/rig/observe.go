@@ -85,6 +85,7 @@ func (c *Control) Mangle(ctx context.Context, name string, cfg *rounds.Config) c
 		return c.waitForPermission(ctx, Message{Study: of, At: &Position{round, &phase}})
 	}
 
+	shortenWait(cfg)
 	observe(cfg, func(o Observation) { c.send(Message{Study: of, Observed: &o}) })
 	return ctx
 }

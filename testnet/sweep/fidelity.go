@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"consilium/node/study"
+	"consilium/protocol"
 )
 
 const otherSetsCaution = "the sums have other sets of hospitals than the saved run recorded, because the release or the inputs have " +
@@ -30,16 +31,37 @@ func (s *simulation) fidelityCautions() (cautions []string) {
 	return cautions
 }
 
-// awaitStart notes the wait for the start. A network with adaptive = TRUE begins after it, as on real nodes: its first sums choose its
-// features, so it matters that all are online then. Any other run begins with whoever is online.
+// awaitStart notes the wait for the start. A private training begins after it, as on real nodes, and its preparation has the rest of the
+// study's wait. Any other run begins with whoever is online.
 func (s *simulation) awaitStart() {
 	s.run.StartWait = s.startWait()
-	if q, asks := s.Learner.(*Questions); !asks || !q.ask.IsAdaptive() {
+	if !s.Study.Prepares() {
 		return
 	}
+
+	limit, _ := s.Study.WaitFor() // parsing has checked it
+	s.waitEnds = limit - s.run.StartWait
 	for _, schedule := range s.schedules {
 		schedule.Skip(s.run.StartWait)
 	}
+}
+
+// awaited returns the hospitals for which the running round waits, as a node's driver does: all with patients while it prepares a
+// private training, until the wait has passed or a sum has lacked one of them.
+func (s *simulation) awaited() (set protocol.Set) {
+	if !s.positions[s.running()].step.Prepares() || s.now >= s.waitEnds {
+		return set
+	}
+	for i, h := range s.Hospitals {
+		if !s.Study.Helps(h.Name) {
+			set.Add(protocol.Party(i + 1))
+		}
+	}
+
+	if slices.ContainsFunc(s.run.Rounds, func(r Round) bool { return !r.Repeated && !set.Within(protocol.NewSet(r.Included...)) }) {
+		return protocol.Set{}
+	}
+	return set
 }
 
 // startWait returns how long a proposed study would wait before its first round: until all members are online at once, or for as long as

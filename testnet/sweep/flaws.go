@@ -9,7 +9,7 @@ import (
 	"consilium/node/rounds"
 )
 
-// flawCautions returns what the results of a study with this final state would say of a useless, unjudged or refused model, in the
+// flawCautions returns what the results of a study with this final state would say of a useless or unjudged model, in the
 // form of Run.Cautions. A state that cannot be read has none, and Learner.Result reports it.
 func flawCautions(learner Learner, state []byte) (cautions []string) {
 	var reports []curve.Report
@@ -25,13 +25,6 @@ func flawCautions(learner Learner, state []byte) (cautions []string) {
 		for _, training := range l.ask.Trainings(known) {
 			report, _ := training.Report()
 			reports = append(reports, report)
-		}
-		if why := l.refusal(known); why != "" {
-			cautions = append(cautions, "the figures of the model leave these runs out, because "+words.Printable(why))
-		}
-		if _, isExact := l.works[0].(rounds.Questions); isExact && !l.LiftsRules && l.ask.BreaksRule(known) {
-			cautions = append(cautions, "the disclosure rules have refused a question, as they would in a study. To sweep without them, "+
-				"add --lift-rules, or lift_rules = true in a manifest")
 		}
 	}
 
@@ -64,10 +57,20 @@ func headingOf(caution string) string {
 	return "Note"
 }
 
-// refusal returns why a finished study has no model of the network that is scored, or "" if it has one or trains none.
-func (q *Questions) refusal(known analysis.Known) string {
-	if q.network < 0 {
-		return ""
+// refusal returns why a study with this final state has no answer to an exact question, or no model of the network that is scored, or "".
+// isByRule tells the disclosure rules from causes that depend on the seed, such as a training that diverges.
+func refusal(learner Learner, state []byte) (why string, isByRule bool) {
+	var known analysis.Known
+	q, asks := learner.(*Questions)
+	if !asks || known.UnmarshalBinary(state) != nil { // Learner.Result reports that
+		return "", false
 	}
-	return q.ask[q.network].Answer(q.ask.Of(known, q.network))[0].Refused
+
+	_, isExact := q.works[0].(rounds.Questions)
+	for i, question := range q.ask {
+		if why == "" && (isExact || i == q.network) {
+			why = words.Printable(question.Answer(q.ask.Of(known, i))[0].Refused)
+		}
+	}
+	return why, isExact && !q.LiftsRules && q.ask.BreaksRule(known)
 }

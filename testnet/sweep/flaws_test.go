@@ -13,6 +13,11 @@ import (
 // networkRun simulates the training of a network with these options.
 func networkRun(t *testing.T, options string) *Run {
 	t.Helper()
+	return finished(t, networkFederation(t, options))
+}
+
+func networkFederation(t *testing.T, options string) *Federation {
+	t.Helper()
 	c, err := cohort.FromTask(t.Context(), "synthetic", "", 4, 1)
 	require.NoError(t, err)
 
@@ -23,7 +28,7 @@ func networkRun(t *testing.T, options string) *Run {
 	_, err = f.Study.Settle(f.Thresholds)
 	require.NoError(t, err)
 	f.Learner = exactQuestions(f.Study.Questions(), c.Tables)
-	return finished(t, f)
+	return f
 }
 
 func TestARunWarnsOfAUselessModel(t *testing.T) {
@@ -77,9 +82,10 @@ func TestAWarningNamesItsRuns(t *testing.T) {
 
 func TestARunSaysWhyItHasNoModel(t *testing.T) {
 	for options, want := range map[string]string{"hidden = 200": "take fewer units", "rate = 100, decay = 1e6": "grew without end"} {
-		run := networkRun(t, options)
-		if run.Scores != nil || len(run.Cautions) != 1 || !strings.Contains(run.Cautions[0], want) {
-			t.Errorf("%s: the run has the scores %v and the cautions %q, want only %q", options, run.Scores, run.Cautions, want)
+		run, err := Simulate(t.Context(), networkFederation(t, options))
+		require.NoError(t, err)
+		if run.Finished || run.Scores != nil || !strings.Contains(run.Why, want) {
+			t.Errorf("%s: the run has the scores %v and ends with %q, want it unfinished for %q", options, run.Scores, run.Why, want)
 		}
 	}
 }

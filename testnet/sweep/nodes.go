@@ -166,10 +166,11 @@ func (n *nodeRun) injectAbsences(ctx context.Context, h *node.Hospital) {
 // at a time.
 func (n *nodeRun) join(ctx context.Context, h *node.Hospital) (*rounds.Node, error) {
 	part, err := rounds.New(h, rounds.Config{
-		Study:     n.Study,
-		Paillier:  n.Key.Of(h.Self),
-		StudyWork: n.pacedWork(ctx, h.Self),
-		Progress:  func(p rounds.Progress) { n.record(ctx, h.Self, p) },
+		Study:      n.Study,
+		Paillier:   n.Key.Of(h.Self),
+		StudyWork:  n.pacedWork(ctx, h.Self),
+		WaitsUntil: func() time.Time { return n.began.Add(n.waitEnds) },
+		Progress:   func(p rounds.Progress) { n.record(ctx, h.Self, p) },
 		Hooks: rounds.Hooks{BeforeRound: func(ctx context.Context, _ uint64) error {
 			clock.Sleep(ctx, time.Until(n.began))
 			return ctx.Err()
@@ -236,7 +237,7 @@ func (n *nodeRun) record(ctx context.Context, by protocol.Party, p rounds.Progre
 		n.endRound(protocol.Outcome{Included: p.Finished.Included, Sum: slices.Clone(p.Finished.Sum), Unopened: p.Finished.Unopened})
 		n.overdue.Reset(maxRoundTime)
 	default:
-		n.waits = append(n.waits, wait{n.now, by, protocol.NewSet(p.Status.Waiting...), p.Status.Needed})
+		n.waits = append(n.waits, wait{n.now, by, p.Status})
 	}
 
 	if n.completed || n.err != nil {

@@ -17,6 +17,7 @@ const (
 	lacksQuorum = iota // more hospitals are away than the federation tolerates
 	needsMore          // the round needs more than a quorum, as some of nnet need all
 	lacksHolder        // the round needs particular hospitals
+	prepares           // a private training waits for all before its first gradient
 	causes
 )
 
@@ -29,10 +30,9 @@ type demand struct {
 
 // wait is what a hospital of the running round, or of the one before, was waiting for after a silence.
 type wait struct {
-	at      time.Duration
-	by      protocol.Party
-	awaited protocol.Set
-	needed  int
+	at time.Duration
+	by protocol.Party
+	protocol.Status
 }
 
 func (s *simulation) demandOfRunning() demand {
@@ -55,6 +55,7 @@ func (s *simulation) pauses() (pauses []availability.Interval, waited [causes]ti
 	online := protocol.AllOf(len(s.Hospitals))
 	needed := 0
 	blocked := false
+	var awaited protocol.Set
 
 	var changes []change
 	for i, h := range s.run.Hospitals {
@@ -71,13 +72,15 @@ func (s *simulation) pauses() (pauses []availability.Interval, waited [causes]ti
 	for _, d := range s.demands {
 		changes = append(changes, change{d.from, func() {
 			needed = d.hospitals
+			awaited = protocol.Set{}
 			blocked = false
 		}})
 	}
 	for _, w := range s.waits {
 		changes = append(changes, change{w.at, func() {
 			if online.Has(w.by) {
-				blocked = w.awaited.And(online).Len() < w.needed
+				blocked = protocol.NewSet(w.Waiting...).And(online).Len() < w.Needed
+				awaited = w.Awaited
 			}
 		}})
 	}
@@ -88,6 +91,8 @@ func (s *simulation) pauses() (pauses []availability.Interval, waited [causes]ti
 		c.apply()
 		until := changes[i+1].at
 		switch {
+		case !awaited.Within(online):
+			waited[prepares] += until - c.at
 		case online.Len() < needed && needed > s.Thresholds.Parties-s.Thresholds.Missing():
 			waited[needsMore] += until - c.at
 		case online.Len() < needed:

@@ -30,6 +30,14 @@ type Report struct {
 	setAside  string // a sentence on the saved runs that did not match
 }
 
+// Refusal returns why a run has not finished in which the disclosure rules have refused a question, or "".
+func (r *Report) Refusal() string {
+	if i := slices.IndexFunc(r.runs, func(run *Run) bool { return run.BreaksRule }); i >= 0 {
+		return r.runs[i].Why
+	}
+	return ""
+}
+
 // NoneFinished returns why a run has not finished if none has, and whether that is for lack of a quorum. Otherwise it returns "".
 func (r *Report) NoneFinished() (why string, noQuorum bool) {
 	if len(r.runs) == 0 || slices.ContainsFunc(r.runs, func(run *Run) bool { return run.Finished }) {

@@ -227,11 +227,17 @@ func (r *Report) timeTable() htmlpage.Table {
 		Name: "Where the time went",
 		Head: r.head("running", "waiting for a quorum", "in rounds that need more, or all", "for a hospital that holds shares"),
 	}
+	shown := prepares
+	if slices.ContainsFunc(r.runs, func(run *Run) bool { return run.Waited[prepares] > 0 }) {
+		t.Head = append(t.Head, "for all, before the first gradient")
+		shown = causes
+	}
+
 	for _, g := range r.groups() {
 		total := g.sample(seconds).mean()
 		running := 1.0
 		var cells []string
-		for cause := range causes {
+		for cause := range shown {
 			share := g.sample(func(run *Run) float64 { return run.Waited[cause].Seconds() }).mean() / total
 			running -= share
 			cells = append(cells, fmt.Sprintf("%.1f %%", 100*share))

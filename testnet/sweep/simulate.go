@@ -28,6 +28,8 @@ type Run struct {
 	Why      string  `json:"why,omitempty"` // it has not finished
 	NoQuorum bool    `json:"no_quorum,omitempty"`
 
+	BreaksRule bool `json:"breaks_rule,omitempty"` // the disclosure rules have refused a question
+
 	StartWait time.Duration           `json:"start_wait"` // that a proposed study would have before Duration
 	Duration  time.Duration           `json:"duration"`
 	Pauses    []availability.Interval `json:"pauses"`
@@ -100,8 +102,9 @@ type simulation struct {
 	training  []availability.Interval // by hospital: its latest step, which may not have begun yet
 
 	now      time.Duration
-	absences int   // since the last round ended
-	err      error // that ends the run
+	waitEnds time.Duration // see awaited
+	absences int           // since the last round ended
+	err      error         // that ends the run
 }
 
 // Simulate runs the study of a federation once. A study that cannot finish is a result. An error means that ctx has ended, that a
@@ -159,9 +162,13 @@ func (s *simulation) options(ctx context.Context) protocoltest.Options {
 			Absence:   s.nextAbsence,
 			Bandwidth: func(p protocol.Party) int64 { return s.Hospitals[p-1].Bandwidth },
 			Compute:   func(p protocol.Party, round uint64) int64 { return s.computeTime(p, round).Milliseconds() },
-			Configure: s.configure,
-			GoesOn:    s.goesOn,
-			GivesUp:   func() bool { return s.err != nil },
+			Configure: func(cfg *protocol.Config) {
+				s.configure(cfg)
+				cfg.Awaits = s.awaited
+			},
+			GoesOn:  s.goesOn,
+			Alarm:   s.waitEnds.Milliseconds(),
+			GivesUp: func() bool { return s.err != nil },
 		},
 		Stop: ctx.Err,
 	}
@@ -215,7 +222,7 @@ func (s *simulation) watch(note protocoltest.Note) {
 		s.err = studyError{errors.New(note.Outcome.Aborted + note.Outcome.Spoiled)}
 	case protocoltest.Stepped:
 		if note.Round+1 >= s.running() { // the only one to have finished a round may be absent
-			s.waits = append(s.waits, wait{s.now, note.Hospital, protocol.NewSet(note.Status.Waiting...), note.Status.Needed})
+			s.waits = append(s.waits, wait{s.now, note.Hospital, note.Status})
 		}
 	case protocoltest.Struck, protocoltest.Recovered:
 		s.recordFault(*note.Fault, note.What == protocoltest.Struck)
@@ -319,6 +326,12 @@ func (s *simulation) finish(completed bool, sent []int64) (err error) {
 	run.Pauses, run.Waited = s.pauses()
 	run.Cautions = append(run.Cautions, s.fidelityCautions()...)
 
+	if s.err == nil && completed {
+		var why string
+		if why, run.BreaksRule = refusal(s.Learner, s.state); why != "" {
+			s.err = errors.New(why)
+		}
+	}
 	run.Finished = s.err == nil && completed
 	if !run.Finished {
 		cause := s.err

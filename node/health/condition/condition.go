@@ -199,6 +199,16 @@ func (t *Tracker) obstacles(p rounds.Progress, v View, now time.Time) (*health.P
 	if awaited := p.Status.Indispensable; awaited.Len() > 0 {
 		return v.pauseFor(awaited, p.Status.Lost), awaited
 	}
+	if awaited := p.Status.Awaited.Minus(v.Available()); awaited.Len() > 0 {
+		online := v.Available().Len()
+		return &health.Pause{
+			Online:    online,
+			Hospitals: v.Participants.Len(),
+			Needed:    online + awaited.Len(),
+			Missing:   v.Roster.Names(awaited.Parties()),
+			Until:     p.WaitsUntil.UTC(),
+		}, awaited
+	}
 	if v.Stage == health.Approved { // the start waits for everybody who has approved
 		return nil, v.Participants.Minus(v.Available())
 	}

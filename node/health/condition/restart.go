@@ -7,9 +7,11 @@ import (
 	"path/filepath"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/node/health"
 	"consilium/node/identity"
 	"consilium/node/rounds"
+	"consilium/protocol"
 )
 
 const (
@@ -97,19 +99,39 @@ func (t *Tracker) saveClock(now time.Time) {
 		StalledSince:  p.stalledSince,
 		NoUpdateSince: t.noUpdateSince,
 	}
-	if text, err := json.Marshal(t.saved); err == nil && t.makeDir() == nil {
+	if text, err := json.Marshal(t.saved); err == nil && makeDir(t.dir) == nil {
 		_ = os.WriteFile(file, text, 0o600) // not synced, since the status must not wait for the disk
 	}
 }
 
-// makeDir creates the study's folder if necessary, but not in the empty mount point of a home whose disk has gone.
-func (t *Tracker) makeDir() error {
-	if _, err := os.Stat(t.dir); err == nil {
+// waitFile, in a study's folder, carries the beginning of its wait for all hospitals across restarts.
+const waitFile = "wait.json"
+
+// WaitBegan returns when it was first called for a study and its folder. id tells apart two proposals of one text. If the file cannot be
+// read or written, the wait begins anew.
+func WaitBegan(dir string, id protocol.Hash, now time.Time) time.Time {
+	file := filepath.Join(dir, waitFile)
+	var saved map[string]time.Time
+	if text, err := os.ReadFile(file); err == nil && json.Unmarshal(text, &saved) == nil {
+		if began, known := saved[id.String()]; known && !began.After(now) {
+			return began
+		}
+	}
+
+	if makeDir(dir) == nil {
+		_ = durable.WriteJSON(file, map[string]time.Time{id.String(): now})
+	}
+	return now
+}
+
+// makeDir creates a study's folder if necessary, but not in the empty mount point of a home whose disk has gone.
+func makeDir(dir string) error {
+	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
-	home := filepath.Dir(filepath.Dir(t.dir))
+	home := filepath.Dir(filepath.Dir(dir))
 	if _, err := os.Stat(filepath.Join(home, identity.KeyFile)); err != nil {
 		return err
 	}
-	return os.MkdirAll(t.dir, 0o700)
+	return os.MkdirAll(dir, 0o700)
 }

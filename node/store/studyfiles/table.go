@@ -44,7 +44,7 @@ var table = map[Class]*regexp.Regexp{
 	Spent: anyOf(
 		`round-\d+\.sum`,            // a stopped training's model is rebuilt from these
 		`round-\d+\.posts`, `parts`, // only hospitals that are still in a round ask for these
-		`standstill\.json`, `fetched`,
+		`(standstill|wait)\.json`, `fetched`,
 	),
 	Working: anyOf(
 		`program`, // `predict` runs the program there again

@@ -89,6 +89,9 @@ type Statement struct {
 	After   bool          `json:"after,omitempty"`   // of a no that follows: a person there had approved
 	Result  protocol.Hash `json:"result,omitzero"`   // of an end: the salted hash of the result
 	Broken  bool          `json:"broken,omitempty"`  // of an end: the study has no results
+
+	// WaitsUntil, of a private training's beginning, is when its wait for all hospitals ends, in seconds since 1970.
+	WaitsUntil int64 `json:"waits_until,omitempty"`
 }
 
 // Approved reports whether a hospital with this statement has approved the study, at this stage or earlier.

@@ -1,6 +1,8 @@
 package proposal
 
 import (
+	"time"
+
 	"consilium/internal/base/words"
 	"consilium/node/study"
 	"consilium/protocol"
@@ -110,6 +112,17 @@ func (s *Study) Approved() protocol.Set { return s.partiesWhere((*Statement).app
 
 // TakePart returns the hospitals that have begun, and not left.
 func (s *Study) TakePart() protocol.Set { return s.partiesWhere((*Statement).takesPart) }
+
+// WaitsUntil returns when the wait of a private training ends, or zero unless one has begun. The earliest statement counts, so a
+// hospital that comes late does not prolong the wait.
+func (s *Study) WaitsUntil() (until time.Time) {
+	for _, party := range s.partiesWhere(func(said *Statement) bool { return said.WaitsUntil > 0 }).Parties() {
+		if theirs := time.Unix(s.Said(party).WaitsUntil, 0); until.IsZero() || theirs.Before(until) {
+			until = theirs
+		}
+	}
+	return until
+}
 
 // MayRead reports whether a hospital gets the result: it has approved and not withdrawn, or its node stopped after it had begun only
 // because others had left.

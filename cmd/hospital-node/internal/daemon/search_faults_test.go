@@ -18,6 +18,7 @@ import (
 	"consilium/node/policy"
 	"consilium/node/study"
 	"consilium/node/study/noticelog"
+	"consilium/node/study/proposal"
 )
 
 // fault is a condition of a hospital that lasts for a while.
@@ -83,6 +84,22 @@ func (s *schedule) switchOff(h *hospital) {
 	s.relieve(h, switchedOff)
 	h.stop()
 	s.suffer(h, switchedOff, s.drawDuration(), h.start)
+}
+
+// missPreparation switches a hospital off between the start of a private --outcome and its first gradient.
+func (s *schedule) missPreparation(h *hospital) {
+	s.stepTime.Store(int64(time.Second))
+	s.proposeKind(h, adaptiveKind)
+	s.until(func() error { // some operators hesitate
+		s.approveStudies(h)
+		if slices.ContainsFunc(s.recentStudies(), func(f *facts) bool { return h.isIn(f.id, proposal.Asked, "") == nil }) {
+			return s.closeStudies()
+		}
+		return nil
+	})
+	s.pass(time.Duration(500+s.random.IntN(2000)) * time.Millisecond)
+	h.stop()
+	s.suffer(h, switchedOff, time.Minute, h.start)
 }
 
 // cutLine loses all packets from and to a hospital.

@@ -20,6 +20,7 @@ func TestPlansThatHaveFailed(t *testing.T) {
 		needs  excuse // or ""
 	}{
 		{"a table gains a text after the approval", 1, "outgrow-approval/h2/1 restart/h2/1", ""},
+		{"a hospital is off while a private training is prepared", 1, "miss-preparation/h2/1", ""},
 		{
 			"a restart with a full disk loses the line of a sum", 150044,
 			"open/h2/692481 fill-disk/h4/883843 restart/h4/620585", lostStep,

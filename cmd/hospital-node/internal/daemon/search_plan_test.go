@@ -39,6 +39,7 @@ var actions = []namedAction{
 	{"open-cohorts", 0, (*schedule).openCohortEpisode},
 	{"declare", 0, (*schedule).declareCohort},
 	{"repeat-imports", 0, (*schedule).repeatImports},
+	{"miss-preparation", 0, (*schedule).missPreparation},
 	{"settle", 0, func(s *schedule, _ *hospital) { s.settle() }},
 
 	{"propose", 2, (*schedule).proposeStudy},
@@ -95,6 +96,9 @@ func drawPlan(seed uint64, founders int) plan {
 		}
 	}
 	p.addAftermath()
+	if seed%4 == 1 { // an episode rarely meets these few rounds
+		p.add("miss-preparation", p.anybody())
+	}
 	return p.plan
 }
 

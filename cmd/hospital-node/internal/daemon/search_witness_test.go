@@ -14,8 +14,8 @@ import (
 	"consilium/protocol"
 )
 
-// witness sees what the hospitals deal and open. It fails the test if one deals after its refusal, if a step gets a second sum, or if
-// two studies sum one model over different sets.
+// witness sees what the hospitals deal and open. It fails the test if one deals after its refusal, if a step gets a second sum, if
+// two studies sum one model over different sets, or if a private training is prepared without a hospital that it should await.
 type witness struct {
 	t       *testing.T
 	excuses *excuses
@@ -26,6 +26,7 @@ type witness struct {
 	refusals map[answerer]*refusal
 	sums     map[step]sum
 	sets     map[summedModel]map[*facts][]string
+	prepared map[*facts]*preparation
 }
 
 // answerer is a hospital in a study.
@@ -63,6 +64,7 @@ func newWitness(t *testing.T, e *excuses) *witness {
 		refusals: map[answerer]*refusal{},
 		sums:     map[step]sum{},
 		sets:     map[summedModel]map[*facts][]string{},
+		prepared: map[*facts]*preparation{},
 	}
 }
 
@@ -123,7 +125,41 @@ func (s *schedule) watchStudy(m *member, _ string, cfg *rounds.Config) {
 			s.witness.seeSum(m.name, step{f.id, current.Step, current.State.Root}, sum{p.Round, p.Certified}, isMajority)
 			s.witness.seeModels(f, models, f.withPatients(p.Certified.Parties()), isMajority)
 		}
+		if p.Finished != nil && p.Finished.Unopened == "" && cfg.Study.Privacy != nil && cfg.Study.Kind() != study.Task {
+			s.witness.seePreparation(f, p, cfg.Approved)
+		}
 		report(p)
+	}
+}
+
+// preparation is what the witness knows of the sums before a private training's first gradient.
+type preparation struct {
+	last       uint64 // the earliest round that has summed a gradient, or has lacked a hospital with patients
+	objections int    // hospitals that know no reason why it has lacked one
+}
+
+// seePreparation is called with each sum of a private study that a hospital obtains. Hospitals learn of withdrawals at different times,
+// so the test fails only if a whole set of them knows no reason.
+func (w *witness) seePreparation(f *facts, p rounds.Progress, hasApproved func(protocol.Party) bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	missing := protocol.AllOf(len(f.roster.Members)).Minus(protocol.NewSet(p.Finished.Included...)).Parties()
+	if p.TrainingRound == 0 && len(f.withPatients(missing)) == 0 {
+		return
+	}
+	if known := w.prepared[f]; known == nil || p.Round < known.last {
+		w.prepared[f] = &preparation{last: p.Round}
+	}
+
+	isDue := func(party protocol.Party) bool {
+		return hasApproved(party) && !f.Spec.Helps(f.roster.Name(party)) && !p.Finished.Barred.Or(p.Status.Abstained).Has(party)
+	}
+	mayWait := time.Since(f.Proposal.Time) < f.Wait-time.Second
+	if known := w.prepared[f]; p.Round == known.last && p.TrainingRound == 0 && mayWait && slices.ContainsFunc(missing, isDue) {
+		if known.objections++; known.objections == len(p.Finished.Included) {
+			w.t.Errorf("%s is prepared without %v in round %d, before its wait has passed", f, f.withPatients(missing), p.Round)
+		}
 	}
 }
 

@@ -2,11 +2,14 @@ package daemon
 
 import (
 	"bytes"
+	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
+	"consilium/internal/test/await"
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/rounds"
@@ -93,6 +96,57 @@ func TestAHospitalThatReturnsToAnOpenPrivateSumSendsTheSameBytes(t *testing.T) {
 
 		if deals < 2 {
 			t.Errorf("%s has sent its first contribution %d times, so nothing was compared", returning.name, deals)
+		}
+	})
+}
+
+// The last hospital comes late and the third then drops out, so the last is needed for the quorum. All restart in between.
+func TestOneWaitCoversTheStartAndThePreparationAcrossRestarts(t *testing.T) {
+	long.SkipIfShort(t)
+
+	simulate(t, 4, func(t *testing.T, f *federation) {
+		var hangs atomic.Bool
+		leaver := f.members[2]
+		f.onStudy = func(m *member, _ string, cfg *rounds.Config) {
+			cfg.Hooks.BeforeRound = func(ctx context.Context, round uint64) error {
+				if m == leaver && round > 0 {
+					hangs.Store(true)
+					<-ctx.Done()
+				}
+				return ctx.Err()
+			}
+		}
+		remaining := []*member{f.members[0], f.members[1], f.members[3]}
+		restartAll := func(members []*member) {
+			for _, m := range members {
+				m.restart()
+			}
+			time.Sleep(30 * time.Second)
+		}
+
+		f.enlargeTables()
+		f.agreeWithoutLast("once", "wait = '6m'\n"+privateTraining)
+		time.Sleep(time.Minute)
+		listed, err := f.members[0].client.Look(t.Context(), "once")
+		require.NoError(t, err)
+		end := listed.Health.StartsBy
+		until := end.Format(" until 2 January, 15:04 UTC")
+		restartAll(f.members[:3])
+		require.NoError(t, f.members[0].isIn("once", proposal.Waiting, "waits for H4"+until))
+
+		time.Sleep(time.Until(end) - 3*time.Minute)
+		f.members[3].start()
+		await.Until(t, "the first sum is over", hangs.Load)
+		leaver.stop()
+		restartAll(remaining)
+		time.Sleep(time.Until(end) - 10*time.Second)
+		for _, m := range remaining {
+			require.NoError(t, m.isIn("once", proposal.Running, "waits for H3"+until))
+		}
+
+		time.Sleep(90 * time.Second)
+		for _, m := range remaining {
+			require.NoError(t, m.hasResult("once"))
 		}
 	})
 }

@@ -227,6 +227,7 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 	if l.Paused == nil && w.paused && !l.State.Closed() {
 		w.tell("%s: It goes on.", l.Name)
 		w.pace = nil // the pause says nothing about the time left
+		w.since = now
 	}
 	w.paused = l.Paused != nil
 	if w.mayLag {
