@@ -158,7 +158,7 @@ func TestEverySpellingOfAnOutcomeKeepsItsCall(t *testing.T) {
 				t.Errorf("%s proposes %s, but prints %s", line, got, proposed.Model.Call.Text)
 			}
 			model, _, _ := strings.Cut(proposed.Model.Call.Text, ", missing") // the other test has the options
-			fmt.Fprintln(&out, "   ", "propose", s.Name, strings.Replace(model, ", revision = 5", "", 1))
+			fmt.Fprintln(&out, "   ", "propose", s.Name, strings.Replace(model, ", revision = 6", "", 1))
 		}
 	}
 	golden.Compare(t, "testdata/outcome_spellings.golden", out.String())

@@ -76,8 +76,8 @@ func TestASavedRunOfAReplacedMethodStillRuns(t *testing.T) {
 	w := newWorkspace(t, "guide")
 	w.run(exitOK, "sim "+threeTables+" --outcome readmitted --away 0 --runs 1 --out sweep")
 	const run = "sweep/runs/away-0-seed-1.toml"
-	w.write(run, strings.Replace(w.read(run), "revision = 5", "revision = 4", 1))
-	w.expect(w.run(exitOK, "sim "+run), "1 of 1", "the runs have revision = 5")
+	w.write(run, strings.Replace(w.read(run), "revision = 6", "revision = 4", 1))
+	w.expect(w.run(exitOK, "sim "+run), "1 of 1", "the runs have revision = 6")
 }
 
 func TestASavedRunKeepsTheProposersDraft(t *testing.T) {
@@ -123,7 +123,7 @@ func TestAPrivateLineKeepsItsMethodBesideABarredHospitalAndNeverPaysTwice(t *tes
 	require.NoError(t, store.AppendSum(f.path("chur"), count, true))
 
 	barred := count.Missing[0].Name
-	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 5)")
+	f.expect(f.run(exitOK, "study propose --home bern "+line+"1 --reveals "+barred), "revision = 6)")
 	f.repeats = map[string]string{line + "3": revised}
 	f.checkRepeats()
 

@@ -112,7 +112,7 @@ func TestOutcomeAccountsForEveryColumn(t *testing.T) {
 		},
 		sound:                          {"~ . - futime - site_of_relapse - x - admitted,", "--without names it"},
 		sound + "--without patient_id": {"The dot stands for age, alk_phos and sex."},
-		sound + "--privacy 3":          {"nnet(course ~ . - futime - site_of_relapse - x - admitted, adaptive = TRUE, revision = 5)"},
+		sound + "--privacy 3":          {"nnet(course ~ . - futime - site_of_relapse - x - admitted, adaptive = TRUE, revision = 6)"},
 		sound + `--levels 'course=["stable","relapse"]'`: {"The event is course = relapse"},
 		"--outcome 'Surv(futime, course)'":               {`--outcome 'Surv(futime, course == "relapse")' takes`, "--without site_of_relapse\n"},
 		"--outcome 'age > 60'":                           {"nnet(age > 60 ~ .", "The dot stands for alk_phos,"},

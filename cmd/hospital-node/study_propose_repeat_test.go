@@ -85,7 +85,7 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	// A draft that an earlier release has left under the same name is not passed off as the new one.
 	file := regexp.MustCompile(`ask-\w{6}/study.toml`).FindString(printed)
 	draft := f.read(file)
-	f.write(file, strings.Replace(draft, "adaptive = TRUE, revision = 5", "decay = 1", 1))
+	f.write(file, strings.Replace(draft, "adaptive = TRUE, revision = 6", "decay = 1", 1))
 	f.expect(f.run(exitInput, "study propose --home bern "+line), "delete that folder, and repeat")
 	f.write(file, draft)
 	f.followAdvice(printed)

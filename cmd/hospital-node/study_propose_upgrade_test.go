@@ -49,7 +49,7 @@ func TestAfterAnUpgradeALineReturnsItsStudyOrAsksForAgain(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	const call = `"Question 1" = "nnet(readmitted ~ ., adaptive = TRUE, revision = 5)"`
+	const call = `"Question 1" = "nnet(readmitted ~ ., adaptive = TRUE, revision = 6)"`
 	w := upgradedTestnet(t, "ask-000000", "\n[analysis]\n"+call+"\n\n[privacy]\nepsilon = 3.0\n")
 	w.write("bern.toml", w.read("dictionary.toml"))
 	defer w.startTestnet("").stop()

@@ -54,7 +54,7 @@ func trainForClaims(t *testing.T, seed uint64, sizes []int, unshuffled int) clai
 		r.tables = append(r.tables, rows)
 	}
 
-	r.PrivateNetwork = privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 5)", 3, len(sizes))
+	r.PrivateNetwork = privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 6)", 3, len(sizes))
 	r.known = trainWithNoise(t, r.PrivateNetwork, r.tables, seed, nil)
 	return r
 }

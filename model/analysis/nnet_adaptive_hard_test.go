@@ -73,9 +73,9 @@ func (c hardCohort) measure(t *testing.T, seeds int) (lostAUC, riskError float64
 	d, err := table.ParseDictionary([]byte(text))
 	require.NoError(t, err)
 
-	call := "nnet(died ~ ., adaptive = TRUE, revision = 5)"
+	call := "nnet(died ~ ., adaptive = TRUE, revision = 6)"
 	if c.isCurved {
-		call = "nnet(died ~ ., adaptive = TRUE, revision = 5, hidden = 8)"
+		call = "nnet(died ~ ., adaptive = TRUE, revision = 6, hidden = 8)"
 	}
 	n := privateNetwork(t, d, call, 3, c.hospitals)
 	random := rand.New(rand.NewPCG(1, 2))

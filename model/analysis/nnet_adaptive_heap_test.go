@@ -13,7 +13,7 @@ import (
 	"consilium/model/table"
 )
 
-const heapCall = "nnet(died ~ marker + age, adaptive = TRUE, revision = 5)"
+const heapCall = "nnet(died ~ marker + age, adaptive = TRUE, revision = 6)"
 
 // markerTables returns four hospitals with 6,000 patients in all, whose log-odds of death depend on the marker alone.
 func markerTables(marker func(*rand.Rand) float64, logOdds func(marker float64) float64) (tables []*table.Table) {
@@ -100,7 +100,7 @@ func TestSameBitsBesideAHeap(t *testing.T) {
 	require.NoError(t, err)
 
 	digest := sha256.Sum256(state)
-	if got, want := hex.EncodeToString(digest[:8]), "16f693e23c38e669"; got != want {
+	if got, want := hex.EncodeToString(digest[:8]), "ea73ca7c4b6af0d5"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 }

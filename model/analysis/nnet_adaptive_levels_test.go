@@ -51,7 +51,7 @@ func TestAdaptiveModelsAreRightAboutARareLevel(t *testing.T) {
 	} {
 		tables := []*table.Table{c.draw(random), c.draw(random), c.draw(random), c.draw(random)}
 		answer := func(outcome string) Answer {
-			return adaptiveAnswer(t, "nnet("+outcome+" ~ dialysis + age, adaptive = TRUE, revision = 5)", 3, tables)
+			return adaptiveAnswer(t, "nnet("+outcome+" ~ dialysis + age, adaptive = TRUE, revision = 6)", 3, tables)
 		}
 		expect := func(what string, got, want, tolerance float64) {
 			if !(math.Abs(got-want) <= tolerance) {

@@ -69,7 +69,7 @@ func trainSites(t *testing.T, outcome string, sites []site, seed uint64, leavesA
 	}
 
 	const preparingSums = 9
-	n := privateNetwork(t, siteDictionary, "nnet("+outcome+" ~ age + ventilated, adaptive = TRUE, revision = 5)", 3, len(sites))
+	n := privateNetwork(t, siteDictionary, "nnet("+outcome+" ~ age + ventilated, adaptive = TRUE, revision = 6)", 3, len(sites))
 	isAway := func(number, hospital int) bool {
 		return hospital == 0 && leavesAt > 0 && number >= preparingSums+leavesAt
 	}

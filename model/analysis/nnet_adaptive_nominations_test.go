@@ -27,7 +27,7 @@ smoker = { levels = ["no", "yes"] }
 pressure = { range = [-4294967296, 4294967296] }
 died = { levels = ["no", "yes"] }`))
 
-const stagedCall = "nnet(died ~ ., adaptive = TRUE, revision = 5)"
+const stagedCall = "nnet(died ~ ., adaptive = TRUE, revision = 6)"
 
 // readOpenly reads the lines of a table as a private study does.
 func readOpenly(t *testing.T, d *table.Dictionary, lines ...string) *table.Table {

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	labCall   = "nnet(died ~ ., adaptive = TRUE, revision = 5)"
+	labCall   = "nnet(died ~ ., adaptive = TRUE, revision = 6)"
 	labInputs = 24
 	labSeeds  = 6
 )

@@ -30,7 +30,7 @@ died = { levels = ["no", "yes"] }
 course = { levels = ["well", "relapse", "died"] }
 `))
 
-const followedCall = "nnet(Surv(days, died) ~ treated + age + marker, adaptive = TRUE, revision = 5)"
+const followedCall = "nnet(Surv(days, died) ~ treated + age + marker, adaptive = TRUE, revision = 6)"
 
 // trueRatios are the hazard ratios of the treatment, of ten years of age, and of one unit of the marker.
 var trueRatios = []float64{2, 1.3, 0.75}
@@ -146,7 +146,7 @@ func TestAPrivateSurvivalResultIsComplete(t *testing.T) {
 	if b := a.Model.Baseline; a.Model.Scale != fitted.Hazard || b.Variable != "days" || !b.Followed || b.Competing || a.Model.Privacy == nil {
 		t.Errorf("the model has the scale %q and the baseline %+v, want hazards of one cause by days, and a guarantee", a.Model.Scale, b)
 	}
-	if _, err := a.Model.Risk(tables[0], 1400); err == nil || !strings.Contains(err.Error(), "too few patients were followed") {
+	if _, err := a.Model.Risk(tables[0], 1700); err == nil || !strings.Contains(err.Error(), "too few patients were followed") {
 		t.Errorf("a time beyond the follow-up gives %v, want a refusal", err)
 	}
 	if strings.Contains(a.Note, "Absolute risks") || !strings.Contains(n.questions[0].Opens(), "each period of time") {
@@ -199,8 +199,8 @@ func TestTheEventsOfASurvivalTimeDecideWhatItsModelClaims(t *testing.T) {
 func TestAFewPatientsAreStillFollowedToTheirUsualTime(t *testing.T) {
 	for seed := range uint64(8) {
 		a := survivalAnswer(t, followedCall, followedTables(seed, 260, 0.6), seed, nil)
-		if end := slices.Max(a.Model.Baseline.Times); !(end >= 200 && end <= 1300) {
-			t.Errorf("seed %d: the follow-up ends at day %v, want most of the mean of 370 days, and little more than the last of 1,000", seed, end)
+		if end := slices.Max(a.Model.Baseline.Times); !(end >= 200 && end <= 1600) {
+			t.Errorf("seed %d: the follow-up ends at day %v, want most of the mean of 370 days, and at most one bin beyond the last of 1,000", seed, end)
 		}
 	}
 }
@@ -263,9 +263,9 @@ func TestANegativeSurvivalTimeEntersNoPrivateSum(t *testing.T) {
 
 func TestWhatAPrivateSurvivalModelLacksIsRefusedByName(t *testing.T) {
 	for call, want := range map[string]string{
-		"nnet(Surv(marker, days, died) ~ age, adaptive = TRUE, revision = 5)":     "delayed entry",
-		"nnet(Surv(days, died) ~ age, adaptive = TRUE, revision = 5, hidden = 8)": "no hidden units for a survival time",
-		"nnet(Surv(days, course) ~ age, adaptive = TRUE, revision = 5)":           "several causes",
+		"nnet(Surv(marker, days, died) ~ age, adaptive = TRUE, revision = 6)":     "delayed entry",
+		"nnet(Surv(days, died) ~ age, adaptive = TRUE, revision = 6, hidden = 8)": "no hidden units for a survival time",
+		"nnet(Surv(days, course) ~ age, adaptive = TRUE, revision = 6)":           "several causes",
 	} {
 		if _, err := Ask(call, Context{Dictionary: followUp, Private: true}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s gives %v, want a refusal that names %q", call, err, want)
@@ -280,7 +280,7 @@ func TestSameBitsOfAPrivateSurvivalModel(t *testing.T) {
 	require.NoError(t, err)
 
 	digest := sha256.Sum256(state)
-	if got, want := hex.EncodeToString(digest[:8]), "4c2d2e85ff3cc09e"; got != want {
+	if got, want := hex.EncodeToString(digest[:8]), "f995fe11ece62b03"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 

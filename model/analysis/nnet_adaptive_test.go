@@ -37,7 +37,7 @@ cost = { range = [-4294967296, 4294967296] }
 
 var rangeless, _ = table.ParseDictionary([]byte(rangelessText))
 
-const adaptiveInputs = " ~ age + marker + smoker + dialysis, adaptive = TRUE, revision = 5"
+const adaptiveInputs = " ~ age + marker + smoker + dialysis, adaptive = TRUE, revision = 6"
 
 // adaptiveCalls have each kind of sum. Those of smoker alone skip the sums of the scales and of the shapes.
 var adaptiveCalls = []string{
@@ -46,8 +46,8 @@ var adaptiveCalls = []string{
 	"nnet(cost" + adaptiveInputs + ")",
 	"nnet(died" + adaptiveInputs + ", hidden = 8)",
 	"nnet(cost" + adaptiveInputs + ", hidden = 8)",
-	"nnet(died ~ smoker, adaptive = TRUE, revision = 5)",
-	"nnet(died ~ smoker, adaptive = TRUE, revision = 5, hidden = 8)",
+	"nnet(died ~ smoker, adaptive = TRUE, revision = 6)",
+	"nnet(died ~ smoker, adaptive = TRUE, revision = 6, hidden = 8)",
 	"nnet(stage" + adaptiveInputs + ", hidden = 8)",
 }
 
@@ -319,7 +319,7 @@ died = { levels = ["no", "yes"] }`))
 		}
 		without, with := read(export), read(export+"100,5000,never,yes\n")
 
-		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 5, hidden = 8)", 8, 4)
+		n := privateNetwork(t, d, "nnet(died ~ ., adaptive = TRUE, revision = 6, hidden = 8)", 8, 4)
 		trainWithNoise(t, n, slices.Repeat([]*table.Table{without}, 4), 1, func(known Known, _ [32]byte) {
 			f, err := n.questions[0].network().Adaptive.Load(n.state(known))
 			require.NoError(t, err)
@@ -463,7 +463,7 @@ func TestAdaptiveTrainingEndsAfterTheCountOfTooFewEvents(t *testing.T) {
 		n := privateNetwork(t, rangeless, call, 3, 4)
 		sums := 0
 		a := n.questions.Answer(trainWithNoise(t, n, tables, 1, func(Known, [32]byte) { sums++ }))[0]
-		want := regexp.MustCompile(`too few events.*epsilon = 3\b.*about 50\. .*noise itself, and 100 .*enough.*--exact`)
+		want := regexp.MustCompile(`too few events.*epsilon = 3\b.*about 30\. .*noise itself, and 60 .*enough.*--exact`)
 		if sums != 1 || a.Model != nil || !want.MatchString(a.Refused) {
 			t.Errorf("%s: %d sums, and the refusal %q, want one sum, too few events, and --exact", call, sums, a.Refused)
 		}
@@ -501,8 +501,8 @@ func TestAdaptiveRefusesWhatItCannotHonour(t *testing.T) {
 		"nnet(died ~ age, adaptive = TRUE, rounds = 5)":                     "leave out rounds",
 		"nnet(died ~ age, adaptive = TRUE, test = 0.2)":                     "leave out test",
 		"nnet(died ~ age, revision = 2)":                                    "revision is for adaptive",
-		"nnet(died ~ age, adaptive = TRUE, revision = 6)":                   "from 1 to 5",
-		"nnet(died ~ age, adaptive = TRUE, revision = 5, hidden = c(4, 2))": "one hidden layer",
+		"nnet(died ~ age, adaptive = TRUE, revision = 7)":                   "from 1 to 6",
+		"nnet(died ~ age, adaptive = TRUE, revision = 6, hidden = c(4, 2))": "one hidden layer",
 		"nnet(died ~ age*smoker, adaptive = TRUE)":                          "plain variables",
 		"nnet(died ~ I(age + marker), adaptive = TRUE)":                     "plain variables",
 	} {
@@ -523,7 +523,7 @@ func TestSameBitsOfAdaptiveTrainings(t *testing.T) {
 		require.NoError(t, err)
 		digest.Write(state)
 	}
-	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "daa72406838c74dd"; got != want {
+	if got, want := hex.EncodeToString(digest.Sum(nil)[:8]), "96060aab397462ac"; got != want {
 		t.Errorf("what is known has the hash %s, want %s", got, want)
 	}
 }

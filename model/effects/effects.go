@@ -16,7 +16,11 @@ import (
 )
 
 const (
-	reach      = 2  // standard deviations by which a number varies to either side of its centre
+	// A number varies by so many standard deviations to either side of its centre. Without a range that cuts off impossible values, it
+	// stays nearer.
+	reach             = 2
+	reachWithoutRange = 1.5
+
 	gridPoints = 21 // of a number, unless its step allows fewer
 )
 
@@ -216,8 +220,10 @@ func grid(n *fitted.Network, v *table.Variable) (values []float64) {
 		return []float64{min(max(0, v.Range[0]), v.Range[1])}
 	}
 
-	// Two standard deviations of a rare flag are less than its step.
-	radius := max(reach*c.SD, v.Step)
+	radius := max(reach*c.SD, v.Step) // two standard deviations of a rare flag are less than its step
+	if v.Range == table.NoRange {
+		radius = reachWithoutRange * c.SD
+	}
 	low := max(c.Mean-radius, v.Range[0])
 	high := min(c.Mean+radius, v.Range[1])
 	for i := range gridPoints {

@@ -147,3 +147,27 @@ func TestAnEffectOnASmallRiskIsVisible(t *testing.T) {
 		t.Errorf("the axis has the ticks %v", ticks)
 	}
 }
+
+func TestANumberWithoutARangeStaysNearItsCentre(t *testing.T) {
+	a := drawAnswer(fitted.Value, 2)
+	unbounded := a.Model.Dictionary.Find("x1")
+	unbounded.Range, unbounded.Step = table.NoRange, 0
+
+	for _, in := range Of(a).Inputs {
+		want, isNumber := map[string][2]float64{"x0": {40, 70}, "x1": {35, 65}}[in.Variable.Name]
+		if got := [2]float64{in.Points[0].Value, in.Points[len(in.Points)-1].Value}; isNumber && got != want {
+			t.Errorf("%s runs over %v, want %v", in.Variable.Name, got, want)
+		}
+	}
+}
+
+func TestEachPlotOfARatioNamesItsReference(t *testing.T) {
+	for scale, want := range map[fitted.Scale][2]int{fitted.Hazard: {3, 2}, fitted.Probability: {0, 0}} {
+		a := drawAnswer(scale, 2)
+		page, err := Of(a).HTML(a.Model.Dictionary)
+		require.NoError(t, err)
+		if got := [2]int{strings.Count(string(page), "Against the average patient"), strings.Count(string(page), "who has 50.")}; got != want {
+			t.Errorf("%s: got %v references and centres, want %v", scale, got, want)
+		}
+	}
+}

@@ -221,6 +221,10 @@ func (e *Effects) describeShape(in Input) string {
 }
 
 func (e *Effects) listNotes(in Input) (notes []string) {
+	if e.model.Scale == fitted.Hazard {
+		notes = append(notes, e.describeReference(in))
+	}
+
 	var joined []string
 	for _, p := range in.Points {
 		if p.IsJoined {
@@ -235,6 +239,19 @@ func (e *Effects) listNotes(in Input) (notes []string) {
 		notes = append(notes, e.describe("If it is "+cmp.Or(in.formatValue(p.Value), "missing"), p.Predictions))
 	}
 	return notes
+}
+
+// describeReference names the patient whose hazard ratio is 1.
+func (e *Effects) describeReference(in Input) string {
+	v := in.Variable
+	if c := findColumn(e.model.Network, fitted.Factor{Variable: v.Name}); c != nil && v.Levels == nil {
+		centre := words.Significant(c.Mean, 3)
+		if v.Date {
+			centre = in.formatValue(c.Mean)
+		}
+		return "Against the average patient, who has " + centre + "."
+	}
+	return "Against the average patient."
 }
 
 // labelLevels labels as many levels as fit. A long text loses its middle, since levels often begin alike.

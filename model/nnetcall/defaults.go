@@ -20,7 +20,7 @@ func (c Call) decidesOptimiser() bool { return c.Has("optimiser", "local_steps",
 var Revision = Option{"revision", strconv.Itoa(analysis.AdaptiveRevision)}
 
 // OlderRevision matches that option with the value of a retired method.
-var OlderRevision = regexp.MustCompile(`\brevision\s*=\s*[1-4](\.0*|L)?\b`)
+var OlderRevision = regexp.MustCompile(`\brevision\s*=\s*[1-5](\.0*|L)?\b`)
 
 // Renew returns a question of a new study with [Revision] in place of an older one.
 func Renew(question string) string {

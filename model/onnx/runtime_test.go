@@ -303,7 +303,7 @@ func TestChosenUnitsInAnotherRuntime(t *testing.T) {
 	}
 	rows.Columns["dose"][0], rows.Columns["dose"][1] = math.NaN(), 1e6
 
-	q, err := analysis.Ask("nnet(stay ~ ., adaptive = TRUE, revision = 5, hidden = 8)", analysis.Context{Dictionary: d, Private: true})
+	q, err := analysis.Ask("nnet(stay ~ ., adaptive = TRUE, revision = 6, hidden = 8)", analysis.Context{Dictionary: d, Private: true})
 	require.NoError(t, err)
 	n, err := analysis.Together{q}.WithSampling(privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 1}, 1)
 	require.NoError(t, err)
@@ -344,7 +344,7 @@ func TestOpenLevelsAndHeapsInAnotherRuntime(t *testing.T) {
 		return rows
 	}
 
-	q, err := analysis.Ask("nnet(stay ~ ., adaptive = TRUE, revision = 5)", analysis.Context{Dictionary: d, Private: true})
+	q, err := analysis.Ask("nnet(stay ~ ., adaptive = TRUE, revision = 6)", analysis.Context{Dictionary: d, Private: true})
 	require.NoError(t, err)
 	n, err := analysis.Together{q}.WithSampling(privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 1}, 1)
 	require.NoError(t, err)

@@ -27,7 +27,10 @@ func equationOf(a analysis.Answer) *equation {
 
 	shown := &equation{Grid: equationGrid(e, a.Model.Dictionary), Rules: equationRules(e, a.Model)}
 	if a.Model.Baseline != nil {
-		shown.addSurvival(e, a.Model)
+		shown.Rules = slices.Insert(shown.Rules, 1, describeBaseline(a.Model.Baseline))
+	}
+	if a.Model.Privacy != nil || isEstimated(a) {
+		shown.Rules = slices.Insert(shown.Rules, 0, describeShrinkage(a))
 	}
 	for _, texts := range append([][]string{shown.Rules}, shown.Grid...) {
 		for i := range texts {
@@ -114,6 +117,9 @@ func equationRules(e *fitted.Equation, m *fitted.Model) []string {
 	}
 	if hasAny(func(t fitted.EquationTerm) bool { return t.Low != nil }) {
 		values = append(values, "A number beyond a cutoff counts as that cutoff.")
+		if m.Network.Cutoff > 0 {
+			values = append(values, "The cutoffs lie a few spreads from its centre, and need not be possible values.")
+		}
 	}
 	if hasAny(func(t fitted.EquationTerm) bool { return t.Level != "" && m.Dictionary.Find(t.Variable).Levels == nil }) {
 		values = append(values, "Where a number has a value in brackets, its own row counts as if it were missing.")

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -9,19 +8,11 @@ import (
 	"consilium/model/fitted"
 )
 
-func TestAPrivateSurvivalModelShowsItsRatiosBaselineAndConcordance(t *testing.T) {
+func TestAPrivateSurvivalModelShowsItsBaselineAndConcordance(t *testing.T) {
 	a := regressionWith(t, fitted.Hazard, `"missing": "mean", "weights": [0, 1.7, 0.0403, 0.25, 0.15, 1]`)
-	if got := Text(a, nil); strings.Contains(got, "hazard ratio") {
-		t.Errorf("a model without a baseline has a column of ratios:\n%s", got)
-	}
-
 	a.Model.Baseline = &fitted.Baseline{Variable: "days", Times: []float64{0, 30, 365}, Hazards: []float64{0, 0.123456, 0.5}}
-	var ratios []string
-	for _, row := range equationOf(a).Grid {
-		ratios = append(ratios, row[2])
-	}
-	if want := []string{"hazard ratio", "", "2.72", "1.0010", "", "reference", "2.72"}; !slices.Equal(ratios, want) {
-		t.Errorf("the ratios are %q, want %q", ratios, want)
+	if got := Text(a, nil); strings.Contains(got, "hazard ratio") {
+		t.Errorf("the equation has a column of ratios:\n%s", got)
 	}
 
 	a.Rows = &analysis.Rows{Used: 2000, About: true}

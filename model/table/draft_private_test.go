@@ -147,23 +147,28 @@ func TestOneCommonLevelKeepsAColumn(t *testing.T) {
 		cell   func(int) string
 		want   string
 	}{
-		"never ventilated":   {"x", inTurn("0"), "0 1"},
-		"always no":          {"x", inTurn("No"), "No yes"},
-		"yes or empty":       {"x", inTurn("yes|"), "no yes"},
-		"only men":           {"x", inTurn("M"), "f M"},
-		"one stage":          {"x", inTurn("II"), "II"},
-		"beside rare levels": {"x", first(40, "II", numbered("rare ", 90)), "II"},
-		"a constant":         {"x", inTurn("37"), number},
-		"1 or empty":         {"x", inTurn("1|"), number},
-		"a dose of 0":        {"x", inTurn("0.0"), number},
-		"a rare short code":  {"x", first(3, "2", inTurn("0|1|9")), "0 1 9"},
-		"numbered codes":     {"admission_type", first(50, "7", numbered("1", 80)), "7"},
-		"synonyms":           {"x", first(12, "ja", first(25, "yes", inTurn("no|no|nein"))), "no yes"},
-		"white and west":     {"x", inTurn("F|W|X"), "F W X"},
-		"no test":            {"x", inTurn("no|negative|positive"), "no negative positive"},
-		"free text":          {"x", first(40, "none", numbered("note ", 400)), leftOut},
-		"only rare levels":   {"x", numbered("rare ", 25), leftOut},
-		"the own centre":     {"centre", inTurn("Ash"), leftOut},
+		"never ventilated":      {"x", inTurn("0"), "0 1"},
+		"always no":             {"x", inTurn("No"), "No yes"},
+		"yes or empty":          {"x", inTurn("yes|"), "no yes"},
+		"only men":              {"x", inTurn("M"), "f M"},
+		"one stage":             {"x", inTurn("II"), "II"},
+		"beside rare levels":    {"x", first(40, "II", numbered("rare ", 90)), "II"},
+		"a constant":            {"x", inTurn("37"), "37"},
+		"1 or empty":            {"x", inTurn("1|"), "1"},
+		"a dose of 0":           {"x", inTurn("0.0"), "0 1"},
+		"a flag with decimals":  {"x", inTurn("0.0|1.0"), "0 1"},
+		"a flag with few zeros": {"x", first(12, "0", inTurn("1")), "1"},
+		"19 other patients":     {"x", func(row int) string { return fmt.Sprint(min(row, 19)) }, "19"},
+		"20 other patients":     {"x", func(row int) string { return fmt.Sprint(min(row, 20)) }, number},
+		"three common numbers":  {"x", inTurn("2.5|5|10"), number},
+		"a rare short code":     {"x", first(3, "2", inTurn("0|1|9")), "0 1 9"},
+		"numbered codes":        {"admission_type", first(50, "7", numbered("1", 80)), "7"},
+		"synonyms":              {"x", first(12, "ja", first(25, "yes", inTurn("no|no|nein"))), "no yes"},
+		"white and west":        {"x", inTurn("F|W|X"), "F W X"},
+		"no test":               {"x", inTurn("no|negative|positive"), "no negative positive"},
+		"free text":             {"x", first(40, "none", numbered("note ", 400)), leftOut},
+		"only rare levels":      {"x", numbered("rare ", 25), leftOut},
+		"the own centre":        {"centre", inTurn("Ash"), leftOut},
 	} {
 		d, _ := draftPrivately(t, wardWith(t, c.header, c.cell))
 		got := leftOut
@@ -225,4 +230,26 @@ func TestOnlyAPrivateDictionaryHasASingleLevel(t *testing.T) {
 	}
 	_, err := ParseDictionary([]byte("missing = " + tomlList(append([]string{"?"}, FixedMissing...)) + "\n" + variable))
 	require.NoError(t, err)
+}
+
+func TestTheRowsOfOnePatientDecideNoColumnsKind(t *testing.T) {
+	for name, c := range map[string]struct {
+		ofOne, ofOthers func(row int) int
+		want            []string
+	}{
+		"many rare values":  {func(row int) int { return 500 + row }, func(int) int { return 37 }, []string{"37"}},
+		"one value, often":  {func(int) int { return 500 }, func(int) int { return 37 }, []string{"37"}},
+		"beside a quantity": {func(int) int { return 500 }, func(row int) int { return row }, nil},
+	} {
+		m := fileWith(t, "ward.csv", invent("patient_id,x", 260, func(row int) string {
+			if row < 60 {
+				return fmt.Sprint("P0,", c.ofOne(row))
+			}
+			return fmt.Sprint("P", row, ",", c.ofOthers(row))
+		}))
+		m.Row = "all"
+		if d, _ := draftPrivately(t, m); !slices.Equal(d.Find("x").Levels, c.want) {
+			t.Errorf("%s: the levels are %q, want %q", name, d.Find("x").Levels, c.want)
+		}
+	}
 }

@@ -29,7 +29,7 @@ func (h *house) proposeOnAges(text string) (shown *service.Shown, page string) {
 }
 
 const (
-	defaultTraining = "name = 'private'\nanalysis.Q = 'nnet(sex ~ ., adaptive = TRUE, revision = 5)'\nprivacy.epsilon = 3\n"
+	defaultTraining = "name = 'private'\nanalysis.Q = 'nnet(sex ~ ., adaptive = TRUE, revision = 6)'\nprivacy.epsilon = 3\n"
 	exactQuestion   = "name = 'exact'\nanalysis.Q = 'table1(age)'\n"
 )
 

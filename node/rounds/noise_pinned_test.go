@@ -51,15 +51,15 @@ type privateStudy struct {
 
 func privateStudies() map[string]privateStudy {
 	const helped = "helpers = ['h5']\ndictionary = 'd.toml'\n[privacy]\nepsilon = 8\n"
-	const adaptive = " ~ age + marker + ward, adaptive = TRUE, revision = 5"
+	const adaptive = " ~ age + marker + ward, adaptive = TRUE, revision = 6"
 	ask := func(keys, call string) string { return keys + "[analysis]\nQ = '" + call + "'\n" }
 
 	return map[string]privateStudy{
-		"two classes":   {ask(helped, "nnet(ill"+adaptive+")"), pins{"f6ae9cb1", "7906a53d", "2eb19512", "01f2ae58"}},
-		"hidden units":  {ask(helped, "nnet(ill"+adaptive+", hidden = 8)"), pins{"a2e15075", "81b1c250", "55e67800", "47b7d430"}},
-		"three classes": {ask(helped, "nnet(stage"+adaptive+")"), pins{"8753e30a", "4eaf3d69", "2eb19512", "5f858065"}},
-		"a number":      {ask(helped, "nnet(stay"+adaptive+", hidden = 8)"), pins{"869839fd", "72382666", "55e67800", "f110e48a"}},
-		"survival":      {ask(helped, "nnet(Surv(stay, ill)"+adaptive+")"), pins{"e86dada1", "c7928dd3", "25d91113", "1881217a"}},
+		"two classes":   {ask(helped, "nnet(ill"+adaptive+")"), pins{"b75c5b50", "284b2ea9", "e9c2d9c6", "fd0e89b1"}},
+		"hidden units":  {ask(helped, "nnet(ill"+adaptive+", hidden = 8)"), pins{"fe8e8f03", "f8ce5033", "df8ecdb2", "3b4ba2b7"}},
+		"three classes": {ask(helped, "nnet(stage"+adaptive+")"), pins{"4cda3b9a", "2bdb8b46", "e9c2d9c6", "d26a201f"}},
+		"a number":      {ask(helped, "nnet(stay"+adaptive+", hidden = 8)"), pins{"63bf0c8a", "9f848c4a", "df8ecdb2", "7f7ea010"}},
+		"survival":      {ask(helped, "nnet(Surv(stay, ill)"+adaptive+")"), pins{"f0cbd3ff", "e875f23c", "5dfdd060", "7f5b3656"}},
 		"DP-SGD":        {ask(helped, "nnet(ill ~ age + stage, hidden = 2, rounds = 6, sampling = 0.5)"), pins{"136a0f92", "1daabae7", "82f6126c", ""}},
 		"a question":    {ask("dictionary = 'd.toml'\n[privacy]\nepsilon = 8\n", "glm(ill ~ age, binomial)"), pins{"8bcd6b5d", "8e533cc3", "5011a49b", ""}},
 		"a task":        {"task = 'synthetic'\ntrainer = 'fedsgd'\nrounds = 3\n[privacy]\nepsilon = 8\n", pins{"c43badd5", "3f5043a4", "9fbc66cb", ""}},

@@ -19,7 +19,7 @@ func privateNetworkStudy(t *testing.T, keys string) *study.Study {
 	t.Helper()
 	const dictionary = "[variable]\nage = { range = [0, 1000] }\nmarker = { range = [-50, 50] }\nill = { levels = ['no', 'yes'] }\n"
 	text := keys + "name = 's'\ndictionary = 'd.toml'\n[privacy]\nepsilon = 3\n[analysis]\n" +
-		"Q = 'nnet(ill ~ age + marker, adaptive = TRUE, revision = 5, hidden = 8)'\n"
+		"Q = 'nnet(ill ~ age + marker, adaptive = TRUE, revision = 6, hidden = 8)'\n"
 	s, err := study.Parse([]byte(text), func(string) ([]byte, error) { return []byte(dictionary), nil })
 	require.NoError(t, err)
 	return s

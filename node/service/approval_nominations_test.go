@@ -44,7 +44,7 @@ func proposeWards(t *testing.T, isDraft bool) (*federation, string) {
 
 	shown, err := NewClient(f.Homes[0]).Propose(t.Context(), Wanted{Draft: isDraft, Files: map[string][]byte{
 		proposal.StudyFile: []byte("name = 'net'\ndictionary = 'd.toml'\ntick = '20ms'\n[privacy]\nepsilon = 3\n[analysis]\n" +
-			"Q = 'nnet(died ~ ward, adaptive = TRUE, revision = 5)'\n"),
+			"Q = 'nnet(died ~ ward, adaptive = TRUE, revision = 6)'\n"),
 		"d.toml": []byte("[variable]\nward = { levels = ['east', 'west', 'south'] }\ndied = { levels = ['no', 'yes'] }\n"),
 	}})
 	require.NoError(t, err)

@@ -25,7 +25,7 @@ func TestEachHospitalAloneLearnsWhetherJoiningHasHelped(t *testing.T) {
 	long.SkipIfShort(t)
 	for name, question := range map[string]string{
 		"exact":   "[analysis]\nRisk = 'nnet(ill ~ glucose, rounds = 8)'\n",
-		"private": "[privacy]\nepsilon = 7\n[analysis]\nRisk = 'nnet(ill ~ glucose, adaptive = TRUE, revision = 5)'\n",
+		"private": "[privacy]\nepsilon = 7\n[analysis]\nRisk = 'nnet(ill ~ glucose, adaptive = TRUE, revision = 6)'\n",
 	} {
 		t.Run(name, func(t *testing.T) { testComparison(t, question, map[string]uint64{"exact": 6, "private": 28}[name]) })
 	}

@@ -77,7 +77,7 @@ func TestAnOpenTrainingOfRevision4EndsWithWhatItHasPaid(t *testing.T) {
 		f.end(1)
 		f.end(2)
 		files := defaultTraining("old", "computation = 6\n", 3)
-		files[proposal.StudyFile] = bytes.Replace(files[proposal.StudyFile], []byte("revision = 5"), []byte("revision = 4"), 1)
+		files[proposal.StudyFile] = bytes.Replace(files[proposal.StudyFile], []byte("revision = 6"), []byte("revision = 4"), 1)
 
 		const paid = 0.002
 		s := f.services[0]
@@ -100,7 +100,7 @@ func TestAnOpenTrainingOfRevision4EndsWithWhatItHasPaid(t *testing.T) {
 
 		f.start(1)
 		f.start(2)
-		if now := f.wait(0, "old", proposal.Over).Now; !strings.Contains(now, methodIsGone) || !strings.Contains(now, "revision = 5") {
+		if now := f.wait(0, "old", proposal.Over).Now; !strings.Contains(now, methodIsGone) || !strings.Contains(now, "revision = 6") {
 			t.Errorf("the hospital says %q, want the upgrade and the replacement", now)
 		}
 		if got := f.paidShare(0) * privacy.Rho(3, budget.Delta); !(math.Abs(got-paid) <= 1e-9) {

@@ -21,7 +21,7 @@ import (
 // defaultTraining returns the files of a table's private training, with further keys.
 func defaultTraining(name, keys string, epsilon float64) map[string][]byte {
 	text := fmt.Sprintf("%sname = %q\ndictionary = 'd.toml'\ntick = '20ms'\n[privacy]\nepsilon = %v\n[analysis]\n"+
-		"Q = 'nnet(old ~ age, adaptive = TRUE, revision = 5)'\n", keys, name, epsilon)
+		"Q = 'nnet(old ~ age, adaptive = TRUE, revision = 6)'\n", keys, name, epsilon)
 	return map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(askedDictionary)}
 }
 

@@ -59,7 +59,7 @@ func federationOfWards(t *testing.T, ward string, respelt int) (*federation, map
 	}
 
 	text := "name = 'net'\ndictionary = 'd.toml'\ntick = '20ms'\n[privacy]\nepsilon = 3\n[analysis]\n" +
-		"Q = 'nnet(died ~ ., adaptive = TRUE, revision = 5)'\n"
+		"Q = 'nnet(died ~ ., adaptive = TRUE, revision = 6)'\n"
 	return f, map[string][]byte{proposal.StudyFile: []byte(text), "d.toml": []byte(dictionary)}
 }
 

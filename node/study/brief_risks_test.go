@@ -19,7 +19,7 @@ const generatedCall = `nnet(sex ~ . - spared - eligible, decay = 1, missing = "t
 // approvable has a study of each kind, without the keys that come before it.
 var approvable = map[string]string{
 	"generated":  asks("", generatedCall),
-	"adaptive":   asks("", "nnet(sex ~ ., adaptive = TRUE, revision = 5)") + withEpsilon,
+	"adaptive":   asks("", "nnet(sex ~ ., adaptive = TRUE, revision = 6)") + withEpsilon,
 	"mean":       asks("", "nnet(weight ~ age, missing = mean)"),
 	"question":   asks("", "lm(weight ~ age)"),
 	"noisy":      asks("", "table(sex, hiv)") + withEpsilon,

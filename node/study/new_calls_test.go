@@ -36,8 +36,8 @@ func TestANewNetworkGetsItsOptionsWhereTheyAreAllowed(t *testing.T) {
 		"reveal = 'answer'\nanalysis.Q = 'nnet(sex ~ age)'":              `nnet(sex ~ age, split = "rows")`,
 		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age)'":            "nnet(sex ~ age)",
 
-		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age, adaptive = T)'":             "nnet(sex ~ age, adaptive = T, revision = 5)",
-		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age, revision=3, adaptive = T)'": "nnet(sex ~ age, revision = 5, adaptive = T)",
+		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age, adaptive = T)'":             "nnet(sex ~ age, adaptive = T, revision = 6)",
+		"privacy.epsilon = 3\nanalysis.Q = 'nnet(sex ~ age, revision=3, adaptive = T)'": "nnet(sex ~ age, revision = 6, adaptive = T)",
 
 		"analysis.A = 'nnet(sex ~ age)'\nanalysis.Q = 'lm(age ~ sex)'": "lm(age ~ sex)",
 	} {

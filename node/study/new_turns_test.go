@@ -27,7 +27,7 @@ func TestWhichStudiesStartInTurns(t *testing.T) {
 		"f = 1":          {text: question, liars: 1},
 		"with privacy":   {text: question, private: true},
 		"DP-SGD":         {text: network + ")'\n[privacy]\nepsilon = 3\n"},
-		"adaptive":       {text: network + ", adaptive = TRUE, revision = 5)'\n[privacy]\nepsilon = 3\n"},
+		"adaptive":       {text: network + ", adaptive = TRUE, revision = 6)'\n[privacy]\nepsilon = 3\n"},
 	} {
 		s, err := Parse([]byte("name = 'test'\n"+c.text), readDictionary)
 		require.NoError(t, err)

@@ -16,7 +16,7 @@ func TestBaselinesLearnFromTheirPatientsUntilTheyAreInterrupted(t *testing.T) {
 	interrupted, cancel := context.WithCancel(t.Context())
 	cancel()
 
-	for call, isPrivate := range map[string]bool{"nnet(disease ~ ., adaptive = TRUE, revision = 5)": true, "nnet(disease ~ ., rounds = 20)": false} {
+	for call, isPrivate := range map[string]bool{"nnet(disease ~ ., adaptive = TRUE, revision = 6)": true, "nnet(disease ~ ., rounds = 20)": false} {
 		q, err := analysis.Ask(call, analysis.Context{Dictionary: c.Dictionary, Private: isPrivate})
 		require.NoError(t, err)
 

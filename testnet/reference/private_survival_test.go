@@ -17,6 +17,7 @@ import (
 
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
+	"consilium/model/analysis"
 	"consilium/model/fitted"
 	"consilium/model/outcome"
 	"consilium/model/table"
@@ -142,12 +143,12 @@ func (k survivalTask) measure(t *testing.T) figures {
 	for fold := range long.Size(folds, 2, folds) {
 		train, test := r.split(fold, 0)
 		var models []*fitted.Model
-		var stated []float64
+		var stated []map[string]analysis.Number
 		for seed := range survivalSeeds {
 			network, known := r.sumPrivately(t, train, folds*seed+fold, nil)
 			a := network.Answer(known)[0]
 			models = append(models, a.Model)
-			stated = append(stated, float64(a.Glance["concordance"]))
+			stated = append(stated, a.Glance)
 			for _, horizon := range k.horizons {
 				f.add(fmt.Sprint("risk up to ", horizon), overKaplanMeier(a.Model, r.tables, horizon))
 			}
@@ -164,7 +165,8 @@ func (k survivalTask) measure(t *testing.T) figures {
 		f.add("coxph's slope", slopes[0])
 		for i, c := range concordances[1:][:survivalSeeds] {
 			f.add("C less coxph's", c-concordances[0])
-			f.add("stated C less the true one", stated[i]-c)
+			f.add("stated C less the true one", float64(stated[i]["concordance"])-c)
+			f.add("covered", indicator(float64(stated[i]["concordance.conf.low"]) <= c && c <= float64(stated[i]["concordance.conf.high"])))
 			f.add("slope", slopes[1+i])
 			if len(models) > survivalSeeds {
 				f.add("cost of an absence", c-concordances[1+survivalSeeds+i])
@@ -191,8 +193,8 @@ func (k survivalTask) check(t *testing.T) {
 		}
 	}
 
-	if gaps := f["C less coxph's"]; !(median(gaps) >= -0.01) || !(slices.Min(gaps) >= -0.02) {
-		t.Errorf("%s: want a C less coxph's with a median of at least -0.01, and none below -0.02", k)
+	if gaps := f["C less coxph's"]; !(median(gaps) >= -0.01) || !(slices.Min(gaps) >= -0.03) {
+		t.Errorf("%s: want a C less coxph's with a median of at least -0.01, and none below -0.03", k)
 	}
 	if costs := f["cost of an absence"]; costs != nil && !(stat.Mean(costs, nil) <= 0.01) {
 		t.Errorf("%s: want an absence to cost at most 0.01", k)

@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"gonum.org/v1/gonum/floats"
@@ -92,21 +93,34 @@ func (c cohort) read(t *testing.T, r outcome.Request) reading {
 
 // split tests on one fold of each hospital. It trains on the others, or on so many of their patients if that is not 0.
 func (r reading) split(fold, patients int) (train, test []*table.Table) {
+	return r.between(fold, 0, r.share(patients)), r.between(fold, 1-1.0/folds, 1)
+}
+
+// rest returns all patients on whom a split does not train.
+func (r reading) rest(fold, patients int) []*table.Table {
+	return r.between(fold, r.share(patients), 1)
+}
+
+func (r reading) share(patients int) float64 {
+	if patients == 0 {
+		return 1 - 1.0/folds
+	}
 	all := 0
 	for _, rows := range r.tables {
 		all += rows.Rows
 	}
-	share := 1 - 1.0/folds
-	if patients > 0 {
-		share = float64(patients) / float64(all)
-	}
+	return float64(patients) / float64(all)
+}
 
+// between returns a part of each hospital's patients, in the order of a fold.
+func (r reading) between(fold int, from, to float64) (part []*table.Table) {
 	for h, rows := range r.tables {
-		place := func(row int) float64 { return math.Mod(r.ranks[h][row]+float64(fold)/folds, 1) }
-		train = append(train, rows.Select(func(row int) bool { return place(row) < share }))
-		test = append(test, rows.Select(func(row int) bool { return place(row) >= 1-1.0/folds }))
+		part = append(part, rows.Select(func(row int) bool {
+			place := math.Mod(r.ranks[h][row]+float64(fold)/folds, 1)
+			return from <= place && place < to
+		}))
 	}
-	return train, test
+	return part
 }
 
 func (r reading) ask(t *testing.T, c analysis.Context) analysis.Together {
@@ -256,12 +270,16 @@ func (k task) measure(t *testing.T, splits int) figures {
 			judge := func(name string, r reading) (own float64) {
 				train, test := r.split(fold, patients)
 				network, known := r.sumPrivately(t, train, fold, nil)
-				m := network.Answer(known)[0].Model
+				a := network.Answer(known)[0]
+				m := a.Model
 				own = auc(m, test)
 				f.add(name+": AUC less the exact one", own-pooled)
 				f.add(name+": AUC less the median hospital's", own-median(alone))
 				f.add(name+": refused", indicator(m == nil))
 				if m != nil {
+					truth := analysis.Number(auc(m, r.rest(fold, patients)))
+					f.add(name+": stated AUC less the true one", float64(a.Glance["auc"]-truth))
+					f.add(name+": covered", indicator(a.Glance["auc.conf.low"] <= truth && truth <= a.Glance["auc.conf.high"]))
 					f.add(name+": calibration slope", calibrationSlope(m, test))
 					f.add(name+": AUC as if left out, less the true one", network.EvaluatePooled(known, train...)[0].Metrics["auc"]-own)
 				}
@@ -292,7 +310,7 @@ func TestThePrivateDefaultMeetsItsTargetsOnRealCentres(t *testing.T) {
 	byTask := figures{} // the means over the splits
 	for _, k := range tasks {
 		means := map[string]float64{}
-		for name, values := range k.measure(t, long.Size(3, 2, 3)) {
+		for name, values := range k.measure(t, long.Size(folds, 2, folds)) {
 			means[name] = stat.Mean(values, nil)
 			byTask.add(name, means[name])
 		}
@@ -320,8 +338,58 @@ func TestThePrivateDefaultMeetsItsTargetsOnRealCentres(t *testing.T) {
 			t.Errorf("%s: the median calibration slope is %.2f, want 0.8 to 1.25", name, slope)
 		}
 	}
+	if gap := stat.Mean(byTask["regression: stated AUC less the true one"], nil); !(math.Abs(gap) <= 0.008) {
+		t.Errorf("the stated AUC is off by %+.3f on average, want at most 0.008", gap)
+	}
+	for _, name := range []string{"regression", "1000 patients", "500 patients"} {
+		if covered := stat.Mean(byTask[name+": covered"], nil); !(covered >= 0.9) {
+			t.Errorf("%s: %.2f of the intervals cover the AUC of new patients, want 0.9", name, covered)
+		}
+	}
+	gap, refused := median(byTask["500 patients: AUC less the exact one"]), stat.Mean(byTask["500 patients: refused"], nil)
+	if !long.IsSampled() && !(gap >= -0.02 && refused <= 0.1) {
+		t.Errorf("500 patients lose an AUC of %.3f, and %.2f are refused, want at most 0.02 and 0.1", -gap, refused)
+	}
 	if cost := median(byTask["cost of an absence"]); !(cost <= 0.01) {
 		t.Errorf("an absence costs an AUC of %.3f in the median, want at most 0.01", cost)
+	}
+}
+
+// withFlagAndConstants adds two constants, and a flag with a log odds ratio of 0.7, which only 12 of the proposer's patients lack.
+func (c cohort) withFlagAndConstants() cohort {
+	random := rand.New(rand.NewPCG(3, 4))
+	with := cohort{header: slices.Concat([]string{"added_flag", "added_two", "added_zero"}, c.header)}
+	for h, rows := range c.hospitals {
+		var own [][]string
+		for i, row := range rows {
+			hasFlag := i >= 12
+			if h > 0 {
+				hasFlag = random.Float64() < model.Sigmoid(0.4+0.7*indicator(row[len(row)-1] == "yes"))
+			}
+			own = append(own, slices.Concat([]string{fmt.Sprint(indicator(hasFlag)), "2", "0"}, row))
+		}
+		with.hospitals = append(with.hospitals, own)
+	}
+	return with
+}
+
+func TestThePrivateDefaultPrintsNoWildCoefficient(t *testing.T) {
+	largest := map[string]float64{}
+	for _, k := range binaryTasks {
+		r := k.read(t).withFlagAndConstants().read(t, outcome.Request{IsPrivate: true})
+		for fold := range long.Size(folds, 1, folds) {
+			train, _ := r.split(fold, 0)
+			for _, term := range r.trainPrivately(t, train, fold, nil).Equation().Terms {
+				if strings.HasPrefix(term.Variable, "added_") {
+					largest[term.Variable] = max(largest[term.Variable], math.Abs(term.Coefficients[0]))
+				}
+			}
+		}
+	}
+
+	t.Logf("the largest coefficients are %v", largest)
+	if !(largest["added_flag"] > 0) || !(slices.Max(slices.Collect(maps.Values(largest))) < 2) {
+		t.Error("want one for the flag, and all below 2")
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 func TestWhichRefusalsEndAPrivateTraining(t *testing.T) {
 	const training = "name = 's'\ndictionary = 'd.toml'\n[privacy]\nepsilon = 3\n[analysis]\n" +
-		"Q = 'nnet(age ~ bmi, adaptive = TRUE, revision = 5)'\n"
+		"Q = 'nnet(age ~ bmi, adaptive = TRUE, revision = 6)'\n"
 	const dictionary = "[variable]\nage = { range = [0, 120] }\nbmi = { range = [10, 80] }\n"
 	sight := Sight{Name: func(p protocol.Party) string { return fmt.Sprint("h", int(p)) }}
 

@@ -87,7 +87,7 @@ func auditEpsilon(t *testing.T, outcome string, trainings int) {
 // each kind of sum, and with higher ones later.
 func (a *epsilonAudit) train(f *federation, seed uint64) {
 	hasTimes := a.outcome == auditedSurvival
-	call := "nnet(" + a.outcome + " ~ ., adaptive = TRUE, revision = 5)"
+	call := "nnet(" + a.outcome + " ~ ., adaptive = TRUE, revision = 6)"
 	if !hasTimes && (seed+1)/2%2 == 1 {
 		call = strings.TrimSuffix(call, ")") + ", hidden = 8)"
 	}

@@ -21,7 +21,7 @@ func (s *schedule) outgrowApproval(h *hospital) {
 	s.desk.put(narrowDictionary, []byte("[variable]\nage = { range = [18, 110] }\nback = { levels = ['no', 'twice', 'often'] }\n"))
 	kind := draft{
 		"dictionary":      "'" + narrowDictionary + "'",
-		"analysis":        "{Q = 'nnet(age ~ back, adaptive = TRUE, revision = 5)'}",
+		"analysis":        "{Q = 'nnet(age ~ back, adaptive = TRUE, revision = 6)'}",
 		"privacy.epsilon": "3.0",
 	}
 	_, err := s.desk.propose(h.member, kind.text(occasion{name: fmt.Sprint("study", len(s.ledger.studies))}))

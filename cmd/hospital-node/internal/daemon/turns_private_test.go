@@ -17,7 +17,7 @@ import (
 	"consilium/protocol"
 )
 
-const privateTraining = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'nnet(back ~ age, adaptive = TRUE, revision = 5)'\n" +
+const privateTraining = "dictionary = 'dictionary.toml'\n[analysis]\nQ = 'nnet(back ~ age, adaptive = TRUE, revision = 6)'\n" +
 	"[privacy]\nepsilon = 3\n"
 
 // enlargeTables gives the hospitals enough patients for that training.

@@ -3,7 +3,7 @@
 // layer is trained. It takes up to 36 noisy sums, each of which adapts to those before it:
 //
 //	stage        sums  % of ρ    gives
-//	count        1     1         the patients of each class
+//	count        1     3         the patients of each class
 //	nominations  1     3         further levels (Gopi et al. 2020)
 //	survey       1     10        common levels, heaps, gaps and repeated patients, and each number's magnitude (Karwa and Vadhan 2017)
 //	scales       4     7         centres and spreads, in shrinking windows as in CoinPress (Biswas et al. 2020)

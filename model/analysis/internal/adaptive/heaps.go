@@ -60,7 +60,7 @@ func (f *Fit) findSpecialValues() {
 			}
 		}
 
-		if reach := float64(usualSpreads * n.spread); f.isCurrent() && f.IsScaled() && !f.Inputs[n.column].Date {
+		if reach := float64(usualSpreads * n.spread); f.hasOpenLevels() && f.IsScaled() && !f.Inputs[n.column].Date {
 			far := table.UsualCodesBeyond(n.centre-reach, n.centre+reach)
 			n.codes = slices.DeleteFunc(far, func(code float64) bool { return slices.Contains(n.heaps, code) })
 		}

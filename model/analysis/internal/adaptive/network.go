@@ -17,7 +17,7 @@ import (
 // shapes there is no hidden layer.
 func (f Fit) Network() *fitted.Network {
 	n := &fitted.Network{Columns: f.standardisedColumns(), Hidden: []int{}, Missing: table.ImputeMean, Tolerant: true, Cutoff: f.cutoff}
-	if f.isCurrent() {
+	if f.hasOpenLevels() {
 		n.OpenLevels, n.Codes = true, f.codes()
 	}
 	outputs := slices.Collect(slices.Chunk(f.latestWeights(), f.columns()))

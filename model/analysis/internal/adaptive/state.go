@@ -41,7 +41,7 @@ func (f *Fit) scalars() []*float64 {
 		&f.hospitals, &f.MinPatients, &f.ridge, &f.usualNorm, &f.noiseRatio,
 		&q.Slope, &q.Loss, &q.Accuracy, &q.AUC, &q.Expected, &q.Observed,
 	}
-	if !f.isCurrent() {
+	if !f.hasOpenLevels() {
 		return append(scalars, &q.RSquared)
 	}
 	return append(scalars, &q.Hits, &q.ConstantHits, &f.hitsByShift, &f.furtherRows, &f.attending, &f.steadySums, &f.shift,
@@ -122,7 +122,7 @@ func (p Problem) Load(state engine.State) (Fit, error) {
 		!f.loadShapes(state[keyShapes]) {
 		return Fit{}, ErrState
 	}
-	if !p.isCurrent() {
+	if !p.hasOpenLevels() {
 		f.patients = num.Sum(f.classes)
 		f.cutoff = p.cutoffFor(f.patients)
 	}
@@ -217,7 +217,7 @@ func (f Fit) isComplete() bool {
 		return false
 	case f.Refusal != NotRefused:
 		return true
-	case f.stage() == nominationStage && f.added != nil, f.isCurrent() && f.Features() > maxFeatures:
+	case f.stage() == nominationStage && f.added != nil, f.hasOpenLevels() && f.Features() > maxFeatures:
 		return false
 	case f.isAfter(surveyStage) && (hasOutcome != f.scalesOutcome() || f.Features() == 0 || f.cutoff <= 0):
 		return false

@@ -40,7 +40,7 @@ func (n Network) addBaseline(m *fitted.Model, f adaptive.Fit) {
 // Absolute risks need so many events. With more noise than that of ε = 3, they need a multiple of those that the count has required.
 const (
 	eventsForRisks  = 400
-	eventsPerNeeded = 7
+	eventsPerNeeded = 12
 )
 
 // survivalFlaws returns what limits the absolute risks of a model of a survival time.

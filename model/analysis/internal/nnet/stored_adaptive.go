@@ -10,7 +10,7 @@ import (
 	"consilium/model/privacy"
 )
 
-// This file reads the private networks of releases 0.12.0 to 0.18.0, which have revisions 1 to 4. Up to revision 3, those with hidden
+// This file reads the private networks of releases 0.12.0 to 0.19.0, which have revisions 1 to 5. Up to revision 3, those with hidden
 // layers took only their features from package adaptive, were trained by DP-SGD, and ended with a sum of their metrics.
 
 var errRetiredRevision = fmt.Errorf("nnet no longer trains with adaptive = TRUE below revision %d: write revision = %[1]d, as --outcome "+
