@@ -144,9 +144,10 @@ func (b *Bundle) compareShapes(model *initialModel) error {
 	}
 
 	for _, t := range slices.Concat(b.Tensors, b.Local) {
-		if shape, has := shapes[t.Name]; !has || !slices.Equal(shape, t.Shape) {
-			return fmt.Errorf("the study's model has a tensor %q of shape %v, but the model built here does not: compare the "+
-				"libraries' versions, and check that no shape depends on the table", t.Name, t.Shape)
+		if shape, has := shapes[t.Name]; !has {
+			return fmt.Errorf("%w. It lacks the tensor %q", errOtherModel, t.Name)
+		} else if !slices.Equal(shape, t.Shape) {
+			return fmt.Errorf("%w. Its tensor %q has the shape %v here, and %v in the study, so give that a fixed size", errOtherModel, t.Name, shape, t.Shape)
 		}
 	}
 	return nil

@@ -75,6 +75,10 @@ list(consilium.rounds([(name, np.zeros(size, "f4"))]))
 	}
 
 	require.NoError(t, auditAt(1))
-	wantError(t, auditAt(2), `tensor "w" of shape [1]`)
-	wantError(t, auditAt(3), `tensor "w" of shape [1]`)
+	wantError(t, auditAt(2), `tensor "w" has the shape [2] here, and [1] in the study`)
+	wantError(t, auditAt(3), `lacks the tensor "w"`)
+
+	// A node says the same when it starts the program for a round.
+	larger := &initialModel{replyHeader: replyHeader{Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{2}}}}}
+	wantError(t, s.plan.matches(larger), `tensor "w" has the shape [2] here, and [1] in the study, so give that a fixed size`)
 }

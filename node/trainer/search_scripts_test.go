@@ -117,6 +117,7 @@ func TestScriptsThatWereWrong(t *testing.T) {
 		{"autocast in step", "equal"},
 		{"autocast in forward", "equal"},
 		{"open file", "equal"},
+		{"dicts,best auc", "equal"},
 	} {
 		if j := s.play(1, strings.Split(c[0], ",")); j.Verdict != c[1] {
 			t.Errorf("%v, want %s\n%s", j, c[1], j.said)

@@ -3,7 +3,7 @@
 Like CUDA, it refuses an operation on tensors of two devices. Like cuDNN, it refuses to differentiate a recurrent layer in evaluation
 mode. With TF32, its products have an error that depends on the size of the batch, as the choice of a kernel does.
 """
-import contextlib, types
+import contextlib, types, unittest
 from collections.abc import Iterator
 from typing import Any
 from unittest import mock
@@ -78,3 +78,8 @@ def present() -> Iterator[None]:
     functions: dict[str, Any] = {name: mock.Mock(return_value=value) for name, value in answers.items()}
     with mock.patch.multiple(torch.cuda, is_bf16_supported=lambda including_emulation=True: including_emulation, **functions), _Device():
         yield
+
+
+def hide_real_one() -> None:
+    """Is the setUpModule of tests that name the CPU, or compute their reference with a model that consilium.fit would have moved."""
+    unittest.enterModuleContext(mock.patch.object(torch.cuda, "is_available", lambda: False))

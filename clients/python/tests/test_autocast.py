@@ -1,5 +1,5 @@
 """Mixed precision that a program enters itself, against plain PyTorch."""
-import copy, unittest
+import contextlib, copy, unittest, warnings
 from unittest import mock
 
 import numpy as np
@@ -9,10 +9,12 @@ from torch.nn import functional
 from torch.utils.checkpoint import checkpoint
 from torch.utils.data import TensorDataset
 
-import consilium
-from consilium._fit import dpsgd
+import consilium, mock_gpu
+from consilium._fit import devices, dpsgd
 from test_dpsgd import X, Y, clipped, network
 from test_fit import gradient, run
+
+setUpModule = mock_gpu.hide_real_one
 
 
 def mixed(dtype=torch.bfloat16):
@@ -138,3 +140,59 @@ class OwnAutocast(unittest.TestCase):
         want = clipped(nn.Sequential(*layers()), step=plain)[1]["values"]
         mapped.assert_not_called()
         self.assertLess(np.linalg.norm(got - want), 0.02 * np.linalg.norm(want))
+
+
+class ForAGpu(unittest.TestCase):
+    """Without a GPU, these contexts switch themselves off."""
+
+    def setUp(self):
+        self.enterContext(warnings.catch_warnings())
+        warnings.simplefilter("ignore")
+
+    def places(self, make):
+        """Studies with that context in the step, as its decorator, and around fit."""
+        def in_block(model, batch):
+            with make():
+                return plain(model, batch)
+
+        def around():
+            with make():
+                return study(network(), [{}], step=plain)
+
+        return lambda: study(network(), [{}], step=in_block), lambda: study(network(), [{}], step=make()(plain)), around
+
+    def test_without_a_type_it_trains_and_the_author_is_told(self):
+        for make in lambda: torch.autocast("cuda"), lambda: torch.autocast(device_type="cuda", dtype=None), torch.cuda.amp.autocast:
+            for train in self.places(make):
+                (packed, update), _ = train()
+                self.assertEqual([found["kind"] for found in packed["findings"] if "names no type" in found["text"]], ["note"])
+                self.assertEqual((len(packed["faults"]), update["examples"]), (1, len(X)))
+
+    def test_a_named_float16_is_refused_on_every_device(self):
+        for make in lambda: torch.autocast("cuda", torch.float16), lambda: torch.cuda.amp.autocast(dtype=torch.float16):
+            for train in self.places(make):
+                self.assertRaisesRegex(SystemExit, "autocast to float16", train)
+
+    def test_one_that_is_switched_off_is_left_alone(self):
+        for make in lambda: torch.autocast("cuda", torch.float16, False), lambda: torch.cuda.amp.autocast(False):
+            for train in self.places(make):
+                self.assertEqual(train()[0][0]["faults"], [])
+
+    def test_the_type_follows_the_gpu(self):
+        read = getattr(torch, "get_autocast_dtype", lambda _: torch.get_autocast_gpu_dtype())
+        for has_bfloat16 in True, False:
+            with contextlib.ExitStack() as stack:
+                stack.enter_context(mock.patch.object(torch.cuda, "is_available", return_value=True))
+                stack.enter_context(mock.patch.object(devices, "_has_bfloat16", return_value=has_bfloat16))
+                stack.enter_context(devices.intercepting_autocast(lambda dtype: dtype))
+                stack.enter_context(torch.cuda.amp.autocast())
+                found = read("cuda") if torch.is_autocast_enabled() else torch.float32
+            self.assertEqual(found, torch.bfloat16 if has_bfloat16 else torch.float32)
+
+    def test_torchscript_still_compiles_it(self):
+        self.assertEqual(torch.jit.script(scripted)(X).shape, (len(X), len(X)))
+
+
+def scripted(x):
+    with torch.autocast("cpu", dtype=torch.bfloat16, enabled=False):
+        return x @ x.T

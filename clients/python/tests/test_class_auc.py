@@ -6,8 +6,10 @@ import torch
 from torch import nn
 from torch.utils.data import TensorDataset
 
-import consilium
+import consilium, mock_gpu
 from test_fit import TABLE, X, line, run
+
+setUpModule = mock_gpu.hide_real_one
 
 GRADE = torch.arange(60) % 3
 

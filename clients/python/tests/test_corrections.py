@@ -10,6 +10,8 @@ import consilium, mock_gpu
 from test_fit import TABLE, X, Y, gradient, line, run
 from test_habits import DATA, ROWS, LightningModule, faults, squared_error
 
+setUpModule = mock_gpu.hide_real_one
+
 
 def study(program, rounds=({},), old=False, **start):
     """Packs a program, and runs it with what the node has recorded. It returns the packed model's frame and the answers."""

@@ -20,6 +20,8 @@ from consilium._node import corrections
 from consilium._node import channel, launch
 from consilium._node.notes import noted
 
+setUpModule = mock_gpu.hide_real_one
+
 RANDOM = np.random.RandomState(0)
 MARKER = RANDOM.uniform(-1, 1, 60).round(3)
 ILL = MARKER > 0.3

@@ -6,8 +6,10 @@ import torch
 from torch import nn
 from torch.nn import functional
 
-import consilium
+import consilium, mock_gpu
 from test_fit import ILL, MARKER, TABLE, gradient, run
+
+setUpModule = mock_gpu.hide_real_one
 
 ROWS = np.arange(60)
 LACKS_MARKER, LACKS_WARD, LACKS_OUTCOME = ROWS % 3 == 0, ROWS % 4 == 0, ROWS % 10 == 0

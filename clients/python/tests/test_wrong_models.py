@@ -7,9 +7,11 @@ from torch import nn
 from torch.nn import functional
 from torch.utils.data import TensorDataset
 
-import consilium
+import consilium, mock_gpu
 from consilium._node import corrections
 from test_fit import MARKER, TABLE, X, Y, gradient, line, run
+
+setUpModule = mock_gpu.hide_real_one
 
 VISITS = np.arange(60) % 7
 COUNTS = dict(rows="marker,visits\n" + "".join(f"{x},{n}\n" for x, n in zip(MARKER, VISITS)), test=TABLE["test"],
@@ -107,6 +109,12 @@ class TrainingStep(unittest.TestCase):
     def test_a_penalty_may_broadcast(self):
         (packed,) = self.pack(lambda m, x, y: functional.mse_loss(m(x)[:, 0], y) + functional.l1_loss(m.net[0].weight, torch.zeros(1)))
         self.assertEqual(packed["corrections"], [corrections.TRAINING_STEP])
+
+    def test_a_tensor_on_the_host_does_not_rule_the_step_out(self):
+        with mock_gpu.present():
+            (packed,) = self.pack(lambda m, x, y: (m(x)[:, 0].exp() - y * m(x)[:, 0]).mean() + 0 * (m(x) * torch.ones(2)).sum())
+        self.assertEqual(packed["corrections"], [corrections.TRAINING_STEP])
+        self.assertIn("scaled outcome", " ".join(packed["faults"]))
 
     def test_batches_of_one_cannot_broadcast(self):
         model = Stay(lambda m, x, y: (y - m(x)).abs().mean())

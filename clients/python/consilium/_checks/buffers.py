@@ -1,5 +1,5 @@
 """Checks, while a program is packed, that the mean of the hospitals' buffers is the buffer of a pooled training."""
-import contextlib
+import contextlib, functools
 
 import torch
 
@@ -8,6 +8,7 @@ from .._fit.learner import Learner
 from .._model import groupnorm, state
 from .._node import findings
 from .._node.findings import Finding
+from . import rounding
 from .pooling import DIFFERS, tolerance_of
 from .weights import list_names
 
@@ -29,7 +30,9 @@ def find_faults(learner: Learner, indices: list[int], has_micro_batches: bool) -
     unlike: list[str] = []
     for is_grown in (False, True) if buffers and len(indices) > 1 else ():
         with contextlib.suppress(Exception):  # pooling.py reports a batch that fails
-            unlike = unlike or _compare_with_parts(learner, indices, is_grown, has_micro_batches)
+            trial = functools.partial(_compare_with_parts, learner, indices, is_grown, has_micro_batches)
+            if not unlike and (unlike := trial()) and (confirmed := rounding.in_float64(learner.model, trial)) is not None:
+                unlike = confirmed
     if unlike:
         faults.append(findings.differs(
             "buffers", f"The step changes buffers for each micro-batch, and the nodes average them over the hospitals, {DIFFERS}: "

@@ -52,7 +52,7 @@ def explaining(setup: Setup) -> Iterator[None]:
         if line := _suggest_step(setup):
             raise SystemExit(f"consilium.fit cannot tell the model's inputs from the target in this batch: {describe_error(error)}\n"
                              f"In place of the loss, pass the following, after checking its fields:\n  step=lambda model, batch: {line}\n"
-                             "The study then reports only the loss. Items that are pairs (input, target) also get accuracy and AUC.") from None
+                             'The study then reports only the loss, unless you pass best="accuracy", best="auc" or measure=.') from None
         raise
 
 
@@ -97,6 +97,8 @@ def _fields_of_sequence(batch: Any, forward: inspect.Signature) -> Optional[tupl
         return None
 
     first = batch[0]
+    if len(batch) == 2 and count == 1 and isinstance(batch[1], torch.Tensor):  # the model has got its one argument
+        return None
     if isinstance(first, (list, tuple)) and len(first) == count > 1:
         return "*batch[0]", "batch[1]"
     if isinstance(first, Mapping) and _accepts(forward, first):

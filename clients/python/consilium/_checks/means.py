@@ -1,5 +1,5 @@
 """Checks, while a program is packed, that each metric is a mean over the examples. Only then do batches and hospitals combine exactly."""
-import math
+import functools, math
 from typing import Any, Optional
 
 import torch
@@ -10,6 +10,7 @@ from .._fit.learner import Learner, Mean, sample_readable
 from .._model import state
 from .._node import findings
 from .._node.findings import Finding
+from . import rounding
 from .pooling import MAX_EXAMPLES
 
 BATCHES = 4
@@ -38,7 +39,10 @@ def find_faults(learner: Learner) -> list[Finding]:
             _perturb(learner, number)
             for batch in batches:
                 try:
-                    names += _no_means(learner, examples, batch)
+                    trial = functools.partial(_no_means, learner, examples, batch)
+                    if found := [name for name in trial() if name not in names]:  # a score may be rounded across a threshold
+                        confirmed = rounding.in_float64(learner.model, trial)
+                        names += [name for name in found if confirmed is None or name in confirmed]
                 except Exception as error:  # such as an AUC of a part with one class
                     errors.append(type(error).__name__)
 

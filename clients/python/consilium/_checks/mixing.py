@@ -9,6 +9,7 @@ from .._fit.learner import Learner
 from .._model import state
 from .._model.calls import Call, recording
 from .._node import findings
+from . import rounding
 
 MIXES_EXAMPLES = findings.differs(
     "batch", "The model's output for one patient depends on the other patients in the batch, so predictions change with the order "
@@ -22,8 +23,12 @@ def mixes_examples(learner: Learner, indices: list[int], precision: float, keeps
     keeps_buffers, every pass starts from the same buffers."""
     # The batch's dimension is recognised by its size, which another dimension can share for only one of two sizes.
     size = min(len(indices), MAX_EXAMPLES)
+
+    def mixes() -> bool:
+        return all(_mixes_batch(learner, indices[:count], precision, keeps_buffers) for count in (size - 1, size))
+
     try:
-        return size > 2 and all(_mixes_batch(learner, indices[:count], precision, keeps_buffers) for count in (size - 1, size))
+        return size > 2 and mixes() and rounding.in_float64(learner.model, mixes) is not False
     except Exception:  # the model does not accept such a batch
         return False
 

@@ -5,6 +5,7 @@ from typing import Any, NamedTuple, Optional, TypeVar
 
 import numpy as np
 import torch
+from torch.nn.utils.rnn import PackedSequence
 from torch.utils.data import default_collate
 
 from .. import torchrun
@@ -124,18 +125,28 @@ class Examples:
     def _prepare(self, batch: Any) -> Any:
         return self.hooks.around(self._to_device, batch) if self.hooks else self._to_device(batch)
 
-    def _to_device(self, value: Any) -> Any:
+    def _to_device(self, batch: Any) -> Any:
         """Moves a batch to the device. Python's floats are collated as float64, and become dtype."""
-        if isinstance(value, torch.Tensor):
-            return value.to(self._device, self.dtype if value.dtype == torch.float64 else value.dtype)
-        if isinstance(value, Mapping):
-            moved = {key: self._to_device(item) for key, item in value.items()}
-            kind: Any = type(value) if hasattr(value, "to") else dict  # such as a tokeniser's BatchEncoding
-            return kind(moved)
-        if isinstance(value, (list, tuple)):
-            items = [self._to_device(item) for item in value]
-            return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
-        return value.to(self._device) if hasattr(value, "to") else value
+        def move(value: Any) -> Any:
+            if isinstance(value, torch.Tensor):
+                return value.to(self._device, self.dtype if value.dtype == torch.float64 else value.dtype)
+            return value.to(self._device) if hasattr(value, "to") else value
+
+        return map_leaves(move, batch)
+
+
+def map_leaves(function: Callable[[Any], Any], value: Any) -> Any:
+    """A copy of nested dicts, lists and tuples, with a function applied to what they hold."""
+    if isinstance(value, PackedSequence):  # its batch sizes have to stay on the host
+        data, indices = function(value.data), (value.sorted_indices, value.unsorted_indices)
+        return PackedSequence(data, value.batch_sizes, *map(function, indices))
+    if isinstance(value, Mapping):
+        kind: Any = type(value) if hasattr(value, "to") else dict  # such as a tokeniser's BatchEncoding
+        return kind({key: map_leaves(function, item) for key, item in value.items()})
+    if isinstance(value, (list, tuple)):
+        items = [map_leaves(function, item) for item in value]
+        return type(value)(*items) if hasattr(value, "_fields") else type(value)(items)
+    return function(value)
 
 
 def _divide(indices: list[int], count: int) -> list[list[int]]:

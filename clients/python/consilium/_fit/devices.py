@@ -8,6 +8,8 @@ import torch
 from torch.utils._pytree import tree_flatten, tree_map
 
 from .. import torchrun
+from .._node import autocasts
+from .._node.notes import noted
 from . import compiled
 
 # What torch says of tensors on two devices: in general, of an index, and of a convolution's weight.
@@ -16,6 +18,8 @@ _MIXED_DEVICES = re.compile(r"same device|^Input type \(.*\) and weight type \(.
 _IN_PLACE = re.compile(r"[^_]_$|^__(setitem|i(add|sub|mul|div|truediv|floordiv|mod|pow|and|or|xor))__$")
 
 FLOAT16 = "autocast to float16 loses small gradients, because consilium.fit does not scale the loss: use torch.bfloat16"
+
+autocasts.watch()  # unless the launch has done so
 
 
 def choose() -> torch.device:
@@ -42,6 +46,10 @@ def choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optio
     if dtype is None:
         # A matrix product has the type of the enclosing autocast, if there is one.
         dtype = (torch.ones(1, 1, device=device) @ torch.ones(1, 1, device=device)).dtype
+        torch.autocast_increment_nesting()
+        if torch.autocast_decrement_nesting() and (enclosing := autocasts.latest_entered()):
+            meant = _meant_type(enclosing)
+            dtype = meant if torch.float16 in (dtype, meant) else dtype
     if dtype == torch.float16:
         raise SystemExit(FLOAT16)
     if dtype not in (torch.bfloat16, torch.float32, torch.float64):
@@ -51,6 +59,18 @@ def choose_autocast(dtype: Optional[torch.dtype], device: torch.device) -> Optio
         print("consilium: this GPU has no bfloat16, so it trains in full precision", file=sys.stderr)
         return None
     return dtype if dtype == torch.bfloat16 else None
+
+
+def _meant_type(context: Any) -> torch.dtype:
+    """The type of an autocast, in which bfloat16 replaces the float16 that a GPU has by default, or float32 if that GPU lacks it."""
+    request = autocasts.requests.get(context)
+    if not request or not request.is_enabled or context.fast_dtype != torch.float16:
+        return context.fast_dtype
+    if request.dtype is not None:
+        return torch.float16
+
+    noted.has_untyped_autocast = True
+    return torch.bfloat16 if not torch.cuda.is_available() or _has_bfloat16() else torch.float32
 
 
 def _has_bfloat16() -> bool:
@@ -64,8 +84,13 @@ def _has_bfloat16() -> bool:
 @contextlib.contextmanager
 def for_checks(model: torch.nn.Module) -> Iterator[None]:
     """Switches off TF32, which is too coarse for the checks' tolerances. For a recurrent model it also switches off cuDNN, which refuses a
-    backward pass in evaluation mode."""
+    backward pass in evaluation mode. A GPU adds in a fixed order where it can, so that a repeated pass has the same gradient."""
     with without_tf32(), contextlib.ExitStack() as stack:
+        if torch.cuda.is_initialized() and not torch.get_deterministic_debug_mode():
+            stack.enter_context(warnings.catch_warnings())
+            warnings.filterwarnings("ignore", "(?is).*deterministic")  # of an operation that cannot
+            stack.callback(torch.set_deterministic_debug_mode, "default")
+            torch.set_deterministic_debug_mode("warn")
         if any(isinstance(layer, (torch.nn.RNNBase, torch.jit.ScriptModule)) for layer in model.modules()):
             _switch_off_cudnn(stack, "enabled")
         yield
@@ -130,7 +155,10 @@ def intercepting_autocast(choose: Callable[[torch.dtype], torch.dtype]) -> Itera
 
     def enter_with_choice(context: Any) -> Any:
         own = context.fast_dtype, context._enabled
-        dtype = choose(context.fast_dtype) if context._enabled else context.fast_dtype
+        dtype, request = _meant_type(context), autocasts.requests.get(context)
+        # One that has switched itself off for lack of a GPU is refused as it would be with one.
+        if context._enabled or dtype == torch.float16 and request and request.is_enabled:
+            dtype = choose(dtype)
         if dtype == torch.float32 and not hasattr(torch, "set_autocast_dtype"):  # an older torch cannot convert to it
             context._enabled = False
         else:
@@ -161,6 +189,12 @@ def full_precision(model: torch.nn.Module) -> Iterator[None]:
         yield
 
 
+def moving_operands(function: Callable[..., Any], device: torch.device) -> Callable[..., Any]:
+    if device.type == "cpu":
+        return function
+    return MovingOperands(function, device)
+
+
 def mixes_devices(error: BaseException) -> bool:
     return isinstance(error, RuntimeError) and bool(_MIXED_DEVICES.search(str(error)))
 
@@ -172,18 +206,19 @@ class MovingOperands:
     operations that fail get copies on the device. A program without such tensors runs as it is."""
 
     def __init__(self, function: Callable[..., Any], device: torch.device) -> None:
-        self._function, self._device, self._moves = function, device, False
+        self._function, self._device = function, device
+        self._mode: Optional[_RetryOnDevice] = None  # a flag would look like the step's own state to _checks/memory.py
 
     def __call__(self, model: torch.nn.Module, batch: Any) -> Any:
-        if not self._moves:
+        if self._mode is None:
             try:
                 return self._function(model, batch)
             except RuntimeError as error:
                 if not mixes_devices(error):
                     raise
-            self._moves = True
 
-        with _RetryOnDevice(self._device):
+        self._mode = _RetryOnDevice(self._device)
+        with self._mode:
             return self._function(model, batch)
 
 

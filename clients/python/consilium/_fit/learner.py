@@ -101,9 +101,10 @@ class Learner:
         self.model, self.kinds, self.learn, self.test = model, kinds, learn, test
         self.micro_batch, self.autocast = micro_batch, autocast
         self.has_used_autocast = False  # in a loss, by the argument or by the program's own
-        self.step, self._measure = step, measure
         self.progress = progress or Progress()
         self._device_type = next(model.parameters()).device.type
+        # Without measure, this context gets the number of a test batch's examples, and yields further metrics of its step.
+        self.watch_step: Callable[[int], contextlib.AbstractContextManager[dict[str, Any]]] = lambda _: contextlib.nullcontext({})
         self.rates: dict[str, float] = {}  # factors of the learning rate, by tensor
         self.has_frozen_statistics = False  # every BatchNorm stays in evaluation mode
         self._own_optimiser: Any = None
@@ -112,8 +113,9 @@ class Learner:
         # from_pretrained returns a model wholly in evaluation mode, which says nothing about its parts.
         self._always_evaluating = [module for module in model.modules() if model.training and not module.training]
 
-        if (device := next(model.parameters()).device).type != "cpu":
-            self.step, self._measure = devices.MovingOperands(step, device), measure and devices.MovingOperands(measure, device)
+        device = next(model.parameters()).device
+        self.step = devices.moving_operands(step, device)
+        self._measure = devices.moving_operands(measure, device) if measure else None
 
     def parameters(self) -> list[Any]:
         """The trainable parameters of the model and of its loss."""
@@ -146,8 +148,11 @@ class Learner:
         self.progress.step = step
         return JointNorms(layers, launch.start_if_received().norm_control or CONTROL)
 
-    def precision(self) -> contextlib.AbstractContextManager[Any]:
-        return devices.autocast(self._device_type, self.autocast)
+    @contextlib.contextmanager
+    def precision(self) -> Iterator[None]:
+        """For every forward pass, so that an autocast without a type means the same in training and in evaluation."""
+        with devices.autocast(self._device_type, self.autocast), devices.intercepting_autocast(lambda dtype: dtype):
+            yield
 
     def _admit_autocast(self, dtype: torch.dtype) -> torch.dtype:
         if dtype == torch.float16 and torch.is_grad_enabled():
@@ -177,7 +182,9 @@ class Learner:
     def measure(self, batch: Any, examples: int = 1) -> dict[str, Any]:
         """The metrics of a batch, each a Mean with a float, and perhaps the arrays scores and labels."""
         if self._measure is None:
-            found = {"loss": self._test_loss(batch, examples)}
+            with self.watch_step(examples) as others:
+                loss = self._test_loss(batch, examples)
+            found = {"loss": loss, **others}
         else:
             with torch.no_grad(), self.precision():
                 found = self._measure(self.model, batch)

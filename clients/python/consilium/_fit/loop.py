@@ -58,10 +58,13 @@ class Loop:
         if self.scheduler is not None:
             loop_schedule.check(self.scheduler, self.optimizer, arguments.epochs, self._count_batches(), self.has_test())
 
-    def check_selection(self, metrics: Sequence[str]) -> None:
-        """Refuses best and patience without test examples. The node checks the name, against all metrics that it computes."""
+    def check_selection(self, metrics: Sequence[str], has_step: bool) -> None:
+        """Refuses best and patience without test examples, and a step without scores. The node checks the name against all metrics."""
         if self._arguments.selects_model and self._arguments.best != "last" and not self.has_test():
             raise CannotHonour("best= or patience= without test examples", f"pass test=val_loader, which gives {', '.join(metrics)}")
+        if has_step and self._arguments.selects_by_classes and not self._arguments.measure and "accuracy" not in metrics:
+            raise CannotHonour(f"best={self._arguments.best!r} without exactly one cross-entropy that has a class for each example",
+                               'pass measure=lambda model, batch: {"scores": probabilities, "labels": classes}, with "accuracy" if needed')
 
     def has_test(self) -> bool:
         return self._arguments.test is not None or self._arguments.inputs is not None

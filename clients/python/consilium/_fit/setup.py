@@ -17,7 +17,7 @@ from .._node.findings import Finding
 from .._node.notes import noted
 from .._node.refusal import CannotHonour
 from .._node.start import Start
-from . import class_auc, compiled, devices, dpsgd, own_step, poisson, precision
+from . import class_auc, compiled, devices, dpsgd, own_step, poisson, precision, step_scores
 from .arguments import Arguments
 from .constant import Constant
 from .learner import Learner, sample_readable
@@ -177,13 +177,15 @@ class Setup:
             measure = functools.partial(class_auc.measure, self.supervised)
         if self.short_form:
             if self._takes_training_step:
-                self.supervised.own_step = step
+                self.supervised.own_step = devices.moving_operands(step, self.device)
             step, measure = self.supervised.step, measure or self.supervised.measure
 
         micro_batch = learn.max_batch if arguments.micro_batch is None else arguments.micro_batch
         self.learner = Learner(model, _kinds(model, arguments.own, self.study), learn, test, step, measure,
                                _choose_micro_batch(micro_batch), devices.choose_autocast(arguments.autocast, self.device), self.progress)
         self.learner.has_frozen_statistics = arguments.norm == "eval"  # also if the whole model has come in evaluation mode
+        if arguments.selects_by_classes:
+            self.learner.watch_step = step_scores.watching
         self.learner.rates = state.rate_factors(model, arguments.rates or {})
         self.clipper = dpsgd.Clipper(self.learner, self.study)
         self.constant = Constant(self.learner, self.short_form, reports_loss=not (arguments.measure or self.supervised.own_step))
@@ -208,7 +210,7 @@ class Setup:
         learn, test = self._examples_of_table(table)  # only for this trial, since the table is not standardised yet
         examples = learn if len(learn) else test
         batch = examples.load(sample_readable(examples, 2), 0)
-        step = functools.partial(_own_loss, self.progress)
+        step = devices.moving_operands(functools.partial(_own_loss, self.progress), self.device)
 
         with state.unchanged(self.model):
             misfit = own_step.find_misfit(step, self.model, batch, self.arguments.micro_batch)

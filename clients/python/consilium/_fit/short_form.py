@@ -8,7 +8,7 @@ import torch
 from torch.nn import functional
 
 from .. import torchrun
-from .._data.batches import Examples
+from .._data.batches import Examples, map_leaves
 from .._data.table import Table
 from .._node import corrections, launch
 from .._node.arrays import array
@@ -42,7 +42,7 @@ class Supervised:
     def measure(self, model: torch.nn.Module, batch: Any) -> dict[str, Any]:
         """The metrics that suit the outcome. It refuses a model whose output does not fit the outcome."""
         output, target = self.forward(model, batch)
-        if not isinstance(output, torch.Tensor):
+        if not isinstance(output, torch.Tensor) or not isinstance(target, torch.Tensor):
             return {"loss": self.own_step(model, batch) if self.own_step else self.loss_of(model, output, target)}
 
         if self.seen is not None:
@@ -59,9 +59,9 @@ class Supervised:
             found = {"loss": self.own_step(model, batch) if self.own_step else self.loss_of(model, detached, target)}
 
         if has_one_target and not target.is_floating_point():
-            found.update(_classification_metrics(self._probabilities(model, output, len(target)), target))
+            found.update(classification_metrics(self._probabilities(model, output, len(target)), target))
         elif self.has_classes and output.ndim <= 2 and target.ndim <= 2 and target.numel() == len(target):
-            found.update(_classification_metrics(self._probabilities(model, output, len(target)), _as_classes(target)))
+            found.update(classification_metrics(self._probabilities(model, output, len(target)), as_classes(target)))
         elif has_one_target and self._table:
             predicted = output if poisson.expected is None else poisson.expected  # the output may be the logarithm of a count
             found["absolute_error"] = (predicted.reshape(-1) - target).abs().mean() * self._table.scale()[1]
@@ -98,11 +98,16 @@ class Supervised:
         """The model's output, and the targets. The first pass in each mode records a graph, to see how the model ends."""
         *arguments, target = batch
         with torch.set_grad_enabled(torch.is_grad_enabled() or model.training not in self.is_probability):
-            output = model(*(a.to(self.dtype) if a.is_floating_point() else a for a in arguments))
+            output = model(*map_leaves(self._as_argument, arguments))
 
         if model.training not in self.is_probability:
             self.is_probability[model.training] = ends_in_probabilities(output)
-        return output, target.to(torch.float32 if target.is_floating_point() else torch.int64)
+        if isinstance(target, torch.Tensor):
+            target = target.to(torch.float32 if target.is_floating_point() else torch.int64)
+        return output, target
+
+    def _as_argument(self, value: Any) -> Any:
+        return value.to(self.dtype) if isinstance(value, torch.Tensor) and value.is_floating_point() else value
 
     def _logits(self, model: torch.nn.Module, output: torch.Tensor) -> Any:
         """The output as logits, whether or not the model ends in a sigmoid or a softmax."""
@@ -114,9 +119,7 @@ class Supervised:
 
     def _probabilities(self, model: torch.nn.Module, output: torch.Tensor, examples: int) -> Any:
         """A row of probabilities for each example. A single output is that of the second class."""
-        logits = self._logits(model, output.detach().reshape(examples, -1))
-        # The softmax of (0, z) is (1 − sigmoid(z), sigmoid(z)).
-        return (torch.cat([torch.zeros_like(logits), logits], 1) if logits.shape[1] == 1 else logits).softmax(1)
+        return softmax(self._logits(model, output.detach().reshape(examples, -1)))
 
     def loss_of(self, model: torch.nn.Module, output: torch.Tensor, target: torch.Tensor) -> Any:
         loss = self.loss
@@ -127,7 +130,7 @@ class Supervised:
                 return functional.binary_cross_entropy_with_logits(self._logits(model, output.reshape(-1)), target.reshape(-1).float())
             return functional.cross_entropy(self._logits(model, output), target)
 
-        if isinstance(output, torch.Tensor) and output.numel() == target.numel():
+        if isinstance(output, torch.Tensor) and isinstance(target, torch.Tensor) and output.numel() == target.numel():
             output = output.reshape(output.shape or (1,))  # a model's squeeze() takes the axis of a batch of one
             self._fit_target = self._fit_target or _choose_target_form(loss, output, target)
             target = self._fit_target(output, target)
@@ -138,6 +141,11 @@ class Supervised:
             unsmoothed = functional.cross_entropy(output, target, loss.weight, ignore_index=loss.ignore_index)
             return Mean.of(unsmoothed, len(target))._replace(mean=value)  # both have the same denominator
         return value
+
+
+def softmax(logits: torch.Tensor) -> torch.Tensor:
+    """Of each row. A single logit z is that of the second class, and the softmax of (0, z) is (1 − sigmoid(z), sigmoid(z))."""
+    return (torch.cat([torch.zeros_like(logits), logits], 1) if logits.shape[1] == 1 else logits).softmax(1)
 
 
 def ends_in_probabilities(output: Any) -> bool:
@@ -178,7 +186,7 @@ def _choose_target_form(loss: Any, output: torch.Tensor, target: torch.Tensor) -
     return _TARGET_FORMS[0]
 
 
-def _as_classes(target: torch.Tensor) -> torch.Tensor:
+def as_classes(target: torch.Tensor) -> torch.Tensor:
     """Targets such as the 0.0 and 1.0 of a binary cross-entropy, as integers. A missing one becomes −1."""
     target = target.reshape(-1).float().nan_to_num(-1)
     if (target != target.round()).any():
@@ -187,7 +195,7 @@ def _as_classes(target: torch.Tensor) -> torch.Tensor:
     return target.long()
 
 
-def _classification_metrics(probabilities: torch.Tensor, target: torch.Tensor) -> dict[str, Any]:
+def classification_metrics(probabilities: torch.Tensor, target: torch.Tensor) -> dict[str, Any]:
     """The accuracy, scores and labels of the examples whose target is a class, and not one to ignore."""
     known = (target >= 0) & (target < probabilities.shape[1])
     probabilities, target = probabilities[known], target[known]

@@ -22,13 +22,9 @@ class Call:
         """The floating-point outputs of the same pass, with alter applied to each tensor among the arguments. The caller restores
         buffers that the pass changes."""
         args, kwargs = _map_tensors(lambda x: alter(x.clone()), self._arguments)
-        present = _attributes(self._module)
-        _restore(self._attributes)
-        try:
-            with torch.no_grad():
-                found = tree_flatten(self._module.forward(*args, **kwargs))[0]
-        finally:
-            _restore(present)
+        with keeping_attributes(self._module), torch.no_grad():
+            _restore(self._attributes)
+            found = tree_flatten(self._module.forward(*args, **kwargs))[0]
         return [value.float() for value in found if isinstance(value, torch.Tensor) and value.is_floating_point()]
 
 
@@ -60,6 +56,16 @@ def recording(model: torch.nn.Module) -> Iterator[list[Call]]:
     finally:
         if sys.getprofile() is observe:
             sys.setprofile(None)
+
+
+@contextlib.contextmanager
+def keeping_attributes(model: torch.nn.Module) -> Iterator[None]:
+    """Gives the layers their present attributes again after the block."""
+    present = _attributes(model)
+    try:
+        yield
+    finally:
+        _restore(present)
 
 
 def _arguments(frame: FrameType) -> tuple[list[Any], dict[str, Any]]:

@@ -3,7 +3,7 @@ import functools, io, json, os, select, shlex, stat, sys, traceback
 from typing import Any, BinaryIO
 
 from .. import torchrun
-from . import lookups, seeds, transformers
+from . import autocasts, lookups, seeds, transformers
 
 _FIRST_FRAME_WAIT = 5  # seconds; a node writes that frame as it starts the program
 
@@ -23,6 +23,7 @@ def connect() -> tuple[BinaryIO, BinaryIO]:
     seeds.seed_from_launch()
     transformers.watch()
     lookups.watch()
+    autocasts.watch()
     return channel
 
 

@@ -9,6 +9,7 @@ class Notes:
     has_read_table: bool = False  # the program has called table or patients
     has_divided_patients: bool = False  # it has called patients
     has_loop: bool = False  # fit has taken the place of its loop
+    has_untyped_autocast: bool = False  # fit has chosen the type of an autocast for a GPU
     is_described: bool = False  # the node has the untrained model
     requested_corrections: list[str] = dataclasses.field(default_factory=list)
     pooled_variables: list[str] = dataclasses.field(default_factory=list)  # that the program has named to consilium.pooled

@@ -24,6 +24,7 @@ def fit(model: Any, data: Any, loss: Any = None, *, optimizer: Any, scheduler: A
             batch = _whole(test)
             found = measure(model, batch) if measure else dict(loss=train_step(model, batch))
             if best == "accuracy":
+                batch = [batch["x"], batch["y"]] if isinstance(batch, dict) else batch
                 known = batch[1] >= 0
                 output = model(batch[0])[known]
                 threshold = 0.5 if isinstance(loss, torch.nn.BCELoss) else 0

@@ -453,7 +453,8 @@ def write(seed: int, names: list[str]) -> str:
         if s["context"]:
             lines = [f"with {s['context']}:", *("    " + line for line in lines)]
         s["step"], s["loss"] = "def step(model, batch):\n    " + "\n    ".join(lines), "step=step"
-    if s.get("needs_classes") and (s["step"] or not (s["has_classes"] or s["target"] == "event")):
+    is_scored = not s["step"] or s["criterion"] == "criterion = nn.CrossEntropyLoss()"  # fit reads the scores from that call
+    if s.get("needs_classes") and (not is_scored or not (s["has_classes"] or s["target"] == "event")):
         s["keywords"] = s["keywords"].replace("'auc'", "'loss'").replace("'accuracy'", "'loss'")
     if "metric" in s:
         value = "step(model, batch)" if s["step"] else "criterion(model(x), y)"
