@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"consilium/internal/test/require"
-	"consilium/model/analysis/internal/engine"
 	"consilium/model/privacy"
 )
 
@@ -78,10 +77,9 @@ func TestStoredTrainingsOfRevision5ReadAsBefore(t *testing.T) {
 			t.Errorf("%s does not predict %v", s.Call, s.Predictions)
 		}
 
-		f, err := n.training.Adaptive.Load(engine.State(n.questions.Of(s.State, 0)))
-		require.NoError(t, err)
-		if !isNear(f.Spent(), s.Spent) || n.questions.Retired() == nil {
-			t.Errorf("%s has spent %v of its ρ, want %v, and a retired method", s.Call, f.Spent(), s.Spent)
+		rho, _, _ := n.Spent(s.State)
+		if spent := rho / n.Charge().Rho; !isNear(spent, s.Spent) || n.questions.Retired() == nil {
+			t.Errorf("%s has spent %v of its ρ, want %v, and a retired method", s.Call, spent, s.Spent)
 		}
 	}
 }

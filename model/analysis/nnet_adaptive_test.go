@@ -386,7 +386,7 @@ func TestAdaptiveModelsPredictWithoutRanges(t *testing.T) {
 		}
 		checkStatedShare(t, a, outside)
 		const want = "Inputs: age, marker (a missing value has its own weight), " +
-			"smoker (4 levels, of which pipe is too rare for a weight of its own). Too rare for this noise: dialysis."
+			"smoker (4 levels, of which pipe is too rare for a weight of its own). Too rare for this noise, or constant: dialysis."
 		if !strings.Contains(a.Note, want) || a.Rows.Told() != 2000 {
 			t.Errorf("%s has %d patients and the note %q, want 2000 and %q", adaptiveCalls[i], a.Rows.Told(), a.Note, want)
 		}

@@ -307,11 +307,7 @@ func TestChosenUnitsInAnotherRuntime(t *testing.T) {
 	require.NoError(t, err)
 	n, err := analysis.Together{q}.WithSampling(privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 1}, 1)
 	require.NoError(t, err)
-	known := analysis.Known{}
-	for n.Next(known) > 0 {
-		known, err = n.Take(known, n.Add(known, rows, [32]byte{}))
-		require.NoError(t, err)
-	}
+	known := trainWithoutNoise(t, n, rows)
 
 	m := n.Questions().Answer(known)[0].Model
 	if m.Network.Activation != "relu" {
@@ -348,11 +344,8 @@ func TestOpenLevelsAndHeapsInAnotherRuntime(t *testing.T) {
 	require.NoError(t, err)
 	n, err := analysis.Together{q}.WithSampling(privacy.Settings{Epsilon: 8, Delta: 1e-5, Noises: 1}, 1)
 	require.NoError(t, err)
-	known, rows := analysis.Known{}, read(d)
-	for n.Next(known) > 0 {
-		known, err = n.Take(known, n.For(1, [32]byte{}).Add(known, rows, [32]byte{}))
-		require.NoError(t, err)
-	}
+	rows := read(d)
+	known := trainWithoutNoise(t, n.For(1, [32]byte{}), rows)
 
 	m := n.Questions().Answer(known)[0].Model
 	for _, want := range []string{"[dose = 0]", "[dose = 999]", "[ward = North Wing]", "unlisted(ward)", "is.na(ward)"} {
@@ -417,4 +410,17 @@ func invented(t *testing.T) *fitted.Model {
 		"dictionary": {"variables": [{"name": "age", "unit": "years", "range": [18, 110]}, {"name": "sex", "levels": ["female", "male"]}]}}`)))
 	require.NoError(t, err)
 	return m
+}
+
+func trainWithoutNoise(t *testing.T, n *analysis.PrivateNetwork, rows *table.Table) analysis.Known {
+	known := analysis.Known{}
+	for {
+		next, err := n.NextSum(known)
+		require.NoError(t, err)
+		if next.Length == 0 {
+			return known
+		}
+		known, err = n.Take(known, n.Add(known, rows, [32]byte{}, 0), 0)
+		require.NoError(t, err)
+	}
 }

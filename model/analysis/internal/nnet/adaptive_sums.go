@@ -154,11 +154,11 @@ func (t *Fitting) Take(state engine.State, words []int64, helpers int) (engine.S
 	return state, nil
 }
 
-// Spent returns the ρ of the sums that have led to a state, and that of the coming sum. It reports false for a stored call of an earlier
-// revision, and for a state that no sums lead to.
+// Spent returns the ρ of the sums that have led to a state, and that of the coming sum. It reports false for a stored call up to
+// revision 4, whose shares of ρ were others, and for a state that no sums lead to.
 func (t *Fitting) Spent(state engine.State) (rho, next float64, isKnown bool) {
 	f, err := t.network.Adaptive.Load(state)
-	if err != nil || t.network.Retired != nil {
+	if err != nil || t.network.Adaptive.Revision <= 4 {
 		return 0, 0, false
 	}
 	if !f.Done() {
