@@ -41,6 +41,7 @@ func draftedDecile(t *testing.T, rows string) float64 {
 	m := fileWith(t, "ward.csv", rows)
 	m.Options = privateOptions
 	m.Options.FollowUps = []FollowUp{{"days", "died"}}
+	m.Options.Training = &Training{Decisive: []string{"days", "died"}}
 	draft, err := Describe(t.Context(), m, nil)
 	require.NoError(t, err)
 	d, err := ParseDictionary([]byte(draft.Dictionary))

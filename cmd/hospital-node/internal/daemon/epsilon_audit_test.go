@@ -122,7 +122,7 @@ func (a *epsilonAudit) train(f *federation, seed uint64) {
 		}
 	}
 
-	f.agree(f.members, "audited", fmt.Sprintf("dictionary = 'dictionary.toml'\n[analysis]\nQ = %q\n[privacy]\nepsilon = 3\n", call))
+	f.agree(f.members, "audited", fmt.Sprintf("wait = '1m'\ndictionary = 'dictionary.toml'\n[analysis]\nQ = %q\n[privacy]\nepsilon = 3\n", call))
 	if seed%2 == 1 {
 		<-leaves
 		f.members[3].stop()
