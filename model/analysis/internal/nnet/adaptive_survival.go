@@ -37,11 +37,8 @@ func (n Network) addBaseline(m *fitted.Model, f adaptive.Fit) {
 	m.Network.Weights[0] = 0
 }
 
-// Absolute risks need so many events. With more noise than that of ε = 3, they need a multiple of those that the count has required.
-const (
-	eventsForRisks  = 400
-	eventsPerNeeded = 12
-)
+// Absolute risks need so many events, unless there is more noise than that of ε = 3.
+const eventsForRisks = 400
 
 // survivalFlaws returns what limits the absolute risks of a model of a survival time.
 func survivalFlaws(f adaptive.Fit) []curve.Flaw {
@@ -49,7 +46,7 @@ func survivalFlaws(f adaptive.Fit) []curve.Flaw {
 		return nil
 	}
 
-	needed := max(eventsForRisks, eventsPerNeeded*f.MinEvents())
+	needed := max(eventsForRisks, f.EventsAgainstNoise())
 	if f.Events() >= needed {
 		return nil
 	}
