@@ -221,7 +221,7 @@ func TestARefusalByARuleNamesTheFlagThatLiftsIt(t *testing.T) {
 
 	w := newWorkspace(t, "ward")
 	const line = "demo aachen.csv bern.csv chur.csv dresden.csv --ask 'glm(readmitted ~ age, binomial)' "
-	const adjusted = line + "--ask 'glm(readmitted ~ age + smoker, binomial)'"
+	const adjusted = line + "--ask 'glm(readmitted ~ age + smoker, binomial, subset = age > 0)'"
 	w.expect(w.run(exitFailed, adjusted), "--lift-rules")
 	w.expect(w.run(exitOK, adjusted+" --lift-rules"), "smokernever")
 

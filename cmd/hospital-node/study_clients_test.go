@@ -21,23 +21,8 @@ import (
 func TestClientsAskEachKind(t *testing.T) {
 	long.SkipUnlessInterpreters(t)
 
-	program, err := exec.LookPath("hospital-node") // this test, as testscript calls it
+	dictionary, err := os.ReadFile(filepath.Join(wardCases, "dictionary.toml"))
 	require.NoError(t, err)
-	var tables []string
-	for _, name := range []string{"aachen", "bern", "chur"} {
-		tables = append(tables, filepath.Join("..", "..", "internal", "test", "cases", "ward", name+".csv"))
-	}
-	dir := t.TempDir()
-	f, err := standing.Found(t.Context(), dir, program, standing.Tables(tables, ""), 0, -1)
-	require.NoError(t, err)
-	defer f.Close()
-	dictionary, err := os.ReadFile(filepath.Join("..", "..", "internal", "test", "cases", "ward", "dictionary.toml"))
-	require.NoError(t, err)
-	bern := f.Members()[1]
-	require.NoError(t, os.WriteFile(filepath.Join(bern.Home, "dictionary.toml"), dictionary, 0o600))
-	require.NoError(t, f.Start(t.Context()))
-	go approveAll(t.Context(), f)
-
 	variables, err := table.ParseDictionary(dictionary)
 	require.NoError(t, err)
 	questions := map[string]string{}
@@ -55,8 +40,8 @@ func TestClientsAskEachKind(t *testing.T) {
 	library, err := filepath.Abs("../../clients/python")
 	require.NoError(t, err)
 	t.Run("Python", func(t *testing.T) {
-		runClient(t, []string{"PYTHONPATH=" + library, "PYTHONDONTWRITEBYTECODE=1"}, "python3", "testdata/clients/ask.py", bern.Home,
-			string(asked))
+		runClient(t, []string{"PYTHONPATH=" + library, "PYTHONDONTWRITEBYTECODE=1"}, "python3", "testdata/clients/ask.py",
+			startWard(t, dictionary), string(asked))
 	})
 	t.Run("R", func(t *testing.T) {
 		if exec.Command("Rscript", "-e", "library(jsonlite)").Run() != nil {
@@ -67,8 +52,30 @@ func TestClientsAskEachKind(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		}
-		runClient(t, []string{"R_LIBS=" + packages}, "Rscript", "testdata/clients/ask.R", bern.Home, string(asked))
+		runClient(t, []string{"R_LIBS=" + packages}, "Rscript", "testdata/clients/ask.R", startWard(t, dictionary), string(asked))
 	})
+}
+
+var wardCases = filepath.Join("..", "..", "internal", "test", "cases", "ward")
+
+// startWard starts three hospitals that approve everything, and returns the home of one. Each client gets its own, since the questions
+// that an earlier study has narrowed would need a consent.
+func startWard(t *testing.T, dictionary []byte) string {
+	program, err := exec.LookPath("hospital-node") // this test, as testscript calls it
+	require.NoError(t, err)
+	var tables []string
+	for _, name := range []string{"aachen", "bern", "chur"} {
+		tables = append(tables, filepath.Join(wardCases, name+".csv"))
+	}
+
+	f, err := standing.Found(t.Context(), t.TempDir(), program, standing.Tables(tables, ""), 0, -1)
+	require.NoError(t, err)
+	t.Cleanup(func() { f.Close() })
+	home := f.Members()[1].Home
+	require.NoError(t, os.WriteFile(filepath.Join(home, "dictionary.toml"), dictionary, 0o600))
+	require.NoError(t, f.Start(t.Context()))
+	go approveAll(t.Context(), f)
+	return home
 }
 
 func runClient(t *testing.T, environment []string, command ...string) {

@@ -22,7 +22,7 @@ func TestAPrivateSweepIsRefusedOnlyWhereItMust(t *testing.T) {
 	for flags, want := range map[string]string{
 		"--privacy 3 --drop 2@train23": "the training has rounds 1 to 22",
 		"--privacy 3 --drop 2@33+1":    "the questions have rounds 0 to",
-		"--privacy 0.36":               "for the count to pass in every run",
+		"--privacy 0.23":               "for the count to pass in every run",
 		"--privacy 0.1":                "end after its count",
 	} {
 		(&workspace{t: t}).expect(typeCommand(t, exitInput, strings.Fields("sim "+privateSweepLine+flags)...), want)

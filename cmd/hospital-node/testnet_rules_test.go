@@ -63,11 +63,12 @@ func TestATestnetChargesWhatItsApprovalHasAnnounced(t *testing.T) {
 	}
 }
 
-func TestATestnetRefusesACrudeBesideAnAdjustedModelUntilItsRulesAreLifted(t *testing.T) {
+func TestATestnetRefusesAModelBesideThatOfNearlyAllUntilItsRulesAreLifted(t *testing.T) {
 	long.SkipIfShort(t)
 	t.Parallel()
 
-	const questions = wardTables + " --ask 'glm(readmitted ~ age, binomial)' --ask 'glm(readmitted ~ age + smoker, binomial)'"
+	const questions = wardTables + " --ask 'glm(readmitted ~ age, binomial)'" +
+		" --ask 'glm(readmitted ~ age + smoker, binomial, subset = age > 0)'"
 	w := newWorkspace(t, "ward")
 	up := w.startTestnet(questions + " --name kept")
 	w.expect(up.output(), "apply the disclosure rules", "--lift-rules")

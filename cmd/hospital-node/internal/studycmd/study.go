@@ -299,7 +299,7 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 			return nil, err
 		}
 		a.Printf("%s", strings.TrimSuffix(approvalText(a, shown), shown.Now+"\n")) // the state before the approval
-		if reply.IsTextOld && shown.Nominates && shown.AwaitsDecision() { // the text that the person has read could not list them
+		if reply.IsTextOld && shown.Nominates && shown.AwaitsDecision() {          // the text that the person has read could not list them
 			return nil, cli.BadInput(fmt.Errorf("the answer is saved, but %s is not approved yet. Read what all members would see, "+
 				"under \"New answers\", and if you agree: `hospital-node study approve %[1]s%s`", shown.Name, service.Flags(shown.Consents)))
 		}
