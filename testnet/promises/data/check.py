@@ -292,7 +292,15 @@ def results(name, was):
 def predict(table, *model):
     """A table on standard input is read without a home's mapping. A mapping as the table names pictures."""
     plain = ["--plain"] if "--home" in model else []
-    said = document("predict", table, *model) if table.endswith(".toml") else document("predict", "-", *model, *plain, text=read(table))
+    if table.endswith(".toml"):
+        said = document("predict", table, *model)
+    else:
+        try:
+            said = document("predict", "-", *model, *plain, text=read(table))
+        except AssertionError as stop:  # some models of 0.13.0 have learned hb in two units, so predict asks about it
+            if 'confirm.hb = ["unit"]' not in str(stop):
+                raise
+            said = document("predict", "-", *model, *plain, "--answer", 'confirm.hb = ["unit"]', text=read(table))
     assert (found := figures(said["predictions"], "predictions")), "nobody has a prediction"
     return found
 
