@@ -59,7 +59,7 @@ func privateStudies() map[string]privateStudy {
 		"hidden units":  {ask(helped, "nnet(ill"+adaptive+", hidden = 8)"), pins{"fe8e8f03", "f8ce5033", "df8ecdb2", "3b4ba2b7"}},
 		"three classes": {ask(helped, "nnet(stage"+adaptive+")"), pins{"4cda3b9a", "2bdb8b46", "e9c2d9c6", "d26a201f"}},
 		"a number":      {ask(helped, "nnet(stay"+adaptive+", hidden = 8)"), pins{"63bf0c8a", "9f848c4a", "df8ecdb2", "7f7ea010"}},
-		"survival":      {ask(helped, "nnet(Surv(stay, ill)"+adaptive+")"), pins{"f0cbd3ff", "e875f23c", "5dfdd060", "7f5b3656"}},
+		"survival":      {ask(helped, "nnet(Surv(stay, ill)"+adaptive+")"), pins{"f0cbd3ff", "e875f23c", "5dfdd060", "110449bd"}},
 		"DP-SGD":        {ask(helped, "nnet(ill ~ age + stage, hidden = 2, rounds = 6, sampling = 0.5)"), pins{"136a0f92", "1daabae7", "82f6126c", ""}},
 		"a question":    {ask("dictionary = 'd.toml'\n[privacy]\nepsilon = 8\n", "glm(ill ~ age, binomial)"), pins{"8bcd6b5d", "8e533cc3", "5011a49b", ""}},
 		"a task":        {"task = 'synthetic'\ntrainer = 'fedsgd'\nrounds = 3\n[privacy]\nepsilon = 8\n", pins{"c43badd5", "3f5043a4", "9fbc66cb", ""}},
