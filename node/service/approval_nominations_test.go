@@ -10,7 +10,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/node/job"
 	"consilium/node/record"
@@ -96,7 +95,6 @@ func TestAnApprovalIsRefusedIfItsListHasGainedAText(t *testing.T) {
 }
 
 func TestANewTextHoldsAnApprovedStudyUntilItHasBegun(t *testing.T) {
-	long.SkipIfShort(t)
 	t.Parallel()
 
 	synctest.Test(t, func(t *testing.T) {
