@@ -108,7 +108,7 @@ func (t *Tracker) saveClock(now time.Time) {
 const waitFile = "wait.json"
 
 // WaitBegan returns when it was first called for a study and its folder. id tells apart two proposals of one text. If the file cannot be
-// read or written, the wait begins anew.
+// read or written, the wait restarts.
 func WaitBegan(dir string, id protocol.Hash, now time.Time) time.Time {
 	file := filepath.Join(dir, waitFile)
 	var saved map[string]time.Time
