@@ -146,3 +146,15 @@ func writeFlagList(b *strings.Builder, descriptions map[string]string) {
 		fmt.Fprintf(b, "- `--%s`: %s\n", name, descriptions[name])
 	}
 }
+
+func TestTheHelpOfDemoOmitsWhatSimExplains(t *testing.T) {
+	w := &workspace{t: t}
+	w.expect(typeCommand(t, exitOK, "demo", "--help"), "  --without ", "  --split ")
+	w.expect(typeCommand(t, exitOK, "help", "sim", "--all"), "  --shard ")
+
+	all := typeCommand(t, exitOK, "help", "demo", "--all")
+	w.expect(all, "\nReading tables:\n", "\nCryptography:\n")
+	if strings.Contains(all, "--shard") || strings.Contains(all, "--optimizer") {
+		t.Errorf("the help lists a flag of sweeps, or a second spelling:\n%s", all)
+	}
+}

@@ -71,7 +71,7 @@ func (v schemeValue) Set(text string) error {
 func adviceForFlag(cmd *cobra.Command, name string, args []string) string {
 	has := func(flag string) bool { return cmd.Flag(flag) != nil && !cmd.Flag(flag).Hidden }
 	switch {
-	case has("away") && (strings.HasPrefix(name, "dropout") || strings.HasPrefix(name, "drop-")):
+	case (has("away") || cmd.Name() == "demo") && (strings.HasPrefix(name, "dropout") || strings.HasPrefix(name, "drop-")):
 		return "for a dropout rate, use --away, such as --away 0.3"
 	case slices.Contains(wordsForQuorum, name) && has("tolerate-dropouts"):
 		return "say how many hospitals may be offline with --tolerate-dropouts: for five of seven, that is --tolerate-dropouts 2"

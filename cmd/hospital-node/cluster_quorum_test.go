@@ -10,18 +10,19 @@ func TestFoundWarnsOfTheMajority(t *testing.T) {
 	const warning = `its smallest coalition is 1`
 	found := []string{"found", "woods", "--home", filepath.Join(t.TempDir(), "a"), "--address", "127.0.0.1:4001", "--invite", "b,c,d,e"}
 
-	if out := typeCommand(t, exitOK, found...); strings.Contains(out, warning) || !strings.Contains(out, "safe quorum is 4 of 5") {
+	if out := typeCommand(t, exitOK, found...); strings.Contains(out, warning) || !strings.Contains(out, "needs 4 of its 5") {
 		t.Errorf("the default among five is not safe:\n%s", out)
 	}
 	out := typeCommand(t, exitOK, append(found, "--tolerate-dropouts", "2")...)
-	if !strings.Contains(out, warning) || !strings.Contains(out, "quorum is 3 of 5") || !strings.Contains(out, `quorum = "safe"`) {
+	if !strings.Contains(out, warning) || !strings.Contains(out, "needs 3 of its 5") || !strings.Contains(out, `quorum = "safe"`) {
 		t.Errorf("two dropouts among five get no warning:\n%s", out)
 	}
 }
 
 func TestFoundSaysWhyThreeMembersNeedMoreThanTheirQuorum(t *testing.T) {
-	out := typeCommand(t, exitOK, "found", "woods", "--home", filepath.Join(t.TempDir(), "a"), "--address", "127.0.0.1:4001", "--invite", "b,c")
-	if !strings.Contains(out, "2 of 3 members for a vote, but a sum needs 3") {
+	out := typeCommand(t, exitOK, "found", "woods", "--home", filepath.Join(t.TempDir(), "a"), "--address", "127.0.0.1:4001", "--invite", "b,c",
+		"--verbose")
+	if !strings.Contains(out, "needs 3 of its 3") || !strings.Contains(out, "2 of 3 members for a vote, but a sum needs 3") {
 		t.Errorf("got:\n%s", out)
 	}
 }

@@ -89,10 +89,13 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	if typed["bern"] > 8 || max(typed["aachen"], typed["chur"], typed["dresden"]) > 6 {
 		t.Errorf("commands until the network is trained: %v", typed)
 	}
-	r.expect(r.printed["found"], `3 invitations\. Send each to its hospital; each works once`)
+	r.expect(r.printed["found"], `Send each hospital its line, which works once`)
+	expectAtMost(t, r.read(r.printed["found"]), 12, 70)
+	// Each hindrance has a line, and their number depends on when Dresden's node was killed.
+	expectAtMost(t, regexp.MustCompile(`(?m)^Paused: .*\n`).ReplaceAllString(r.read(r.printed["keys make"]), ""), 8, 80)
 	r.expect(r.printed["study watch"], `The results are in bern/results/readmission`)
 	r.expect(r.printed["predict"], `500 of 500 patients have a prediction: probability p of readmitted = yes`)
-	r.expect(r.printed["keys make"], `epoch 2 with a Paillier key of 512 bits that nobody holds`)
+	r.expect(r.printed["keys make"], `(?s)key of 512 bits.*Nobody holds it whole; any 3 of its 4 holders decrypt.*TEST KEY`)
 	r.expect(r.printed["study results"], `(?s)A neural network predicts readmitted = yes with an AUC .*Chur's patients alone.*Noise protects each patient`)
 	r.expect(r.path("scored.csv"), `prediction,replaced,replaced_inputs,filled\n.*,0\.\d+,no,,`)
 	for _, home := range []string{"aachen", "chur", "dresden"} {

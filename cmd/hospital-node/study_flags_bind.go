@@ -51,7 +51,7 @@ func (d *design) bind(cmd *cobra.Command, command *traits) {
 
 	for _, row := range d.rows() {
 		d.define(row)
-		d.flags.Lookup(row.name).Hidden = row.excused.of(command) != ""
+		d.flags.Lookup(row.name).Hidden = row.excused.of(command) != "" || row.unlisted&command.column != 0
 		if !d.readsEnvironment(row.name) {
 			_ = d.flags.SetAnnotation(row.name, cli.TypedOnlyAnnotation, []string{}) // it exists
 		}

@@ -106,7 +106,7 @@ func TestADraftKeepsItsFlagsAndColumns(t *testing.T) {
 	w.expect(w.run(exitInput, propose+" --exact --scheme paillier"), "keys make", "--home testnet/bern --exact\n")
 	const private = propose + " --privacy 4 --scheme masked --name pilot --purpose Why --as Office"
 	printed := w.run(exitInput, private)
-	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", "The dot stands for age,")
+	w.expect(printed, "nothing is proposed yet", "Epsilon does not cover", `came_back (label = "Came back"; no, yes)`)
 
 	w.followAdvice(printed)
 	w.expect(w.run(exitOK, "study show pilot --home testnet/bern --files shown"), "Office")

@@ -73,7 +73,7 @@ func TestEveryCommandTakesOrExcusesEveryFlag(t *testing.T) {
 
 		for _, row := range d.rows() {
 			reason := row.excused.of(command)
-			if flag := cmd.Flag(row.name); flag == nil || flag.Hidden != (reason != "") {
+			if flag := cmd.Flag(row.name); flag == nil || flag.Hidden != (reason != "" || row.unlisted&command.column != 0) {
 				t.Fatalf("--%s is neither bound nor excused for %s", row.name, cmd.Name())
 			}
 			if reason == "" {

@@ -35,7 +35,7 @@ func (p *flagProposal) findDictionary(ctx context.Context) (proposedDictionary, 
 	if err == nil && p.design.kind == outcomeKind && !d.IsGiven && !d.IsDrafted {
 		d, err = p.keepInputs(ctx, d)
 	}
-	if err == nil && d.Text != nil {
+	if err == nil && d.Text != nil && !d.IsDrafted {
 		p.app.Progressf("The dictionary is %s.", d.origin)
 	}
 	return d, err

@@ -39,7 +39,9 @@ func explainCost(a *cli.App, file string, t protocol.Thresholds) {
 	}
 
 	least := network.MinPatients()
-	a.Progressf("The study costs each patient epsilon = %v. With this noise all hospitals together need about %s patients: with fewer "+
-		"there is no model, and only the sums so far are charged. Up to about %s, a hospital's own model may be as good.",
-		s.Privacy.Epsilon, words.Thousands(least), words.Thousands(least*16/100*10))
+	a.Progressf("The study costs each patient epsilon = %v, and needs about %s patients in all.", s.Privacy.Epsilon, words.Thousands(least))
+	if a.Verbose {
+		a.Progressf("With fewer there is no model, and only the sums so far are charged. Up to about %s, a hospital's own model may be as good.",
+			words.Thousands(least*16/100*10))
+	}
 }

@@ -80,7 +80,9 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f := newAgeingFederation(t)
 	const line = "--outcome readmitted --privacy 3 --scheme shamir"
 	printed := f.run(exitInput, "study propose --home bern "+line)
-	f.expect(printed, "range = [-4294967296, 4294967296]", "all hospitals together need about")
+	f.expect(printed, "age (about 7", "smoker (", "The event is", "epsilon = 3, and needs about")
+	f.expect(f.read("ask-*/dictionary.toml"), "range = [-4294967296, 4294967296]")
+	expectAtMost(t, printed, 14, 140)
 
 	// A draft that an earlier release has left under the same name is not passed off as the new one.
 	file := regexp.MustCompile(`ask-\w{6}/study.toml`).FindString(printed)

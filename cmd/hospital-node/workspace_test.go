@@ -137,3 +137,11 @@ func (p *process) stop() {
 	_ = p.cmd.Process.Signal(os.Interrupt) // it may have ended
 	<-p.ended
 }
+
+// expectAtMost holds what a command has printed to its budget.
+func expectAtMost(t *testing.T, printed string, maxLines, maxWords int) {
+	t.Helper()
+	if lines, count := strings.Count(printed, "\n"), len(strings.Fields(printed)); lines > maxLines || count > maxWords {
+		t.Errorf("got %d lines and %d words, want at most %d and %d:\n%s", lines, count, maxLines, maxWords, printed)
+	}
+}

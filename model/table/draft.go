@@ -19,6 +19,8 @@ type Draft struct {
 	Table      string    `json:"table"`                // the text of a table.toml
 	Report     *Report   `json:"report"`               // of the table as the two describe it
 	LeftOut    []LeftOut `json:"left_out"`             // columns
+
+	Summary string `json:"-"` // what Dictionary reveals of the table, for the person who is about to send it
 }
 
 // Describe drafts a dictionary and a table.toml for the table that a mapping names. If there is a dictionary already, it drafts
@@ -48,6 +50,7 @@ func Describe(ctx context.Context, m *Mapping, d *Dictionary) (*Draft, error) {
 			source = "a folder of images"
 		}
 		draft.Dictionary = d.text(source, drafting.questions)
+		draft.Summary = d.summary(source, drafting.questions)
 		own.only(d)
 	}
 
@@ -163,44 +166,97 @@ func (d *Dictionary) text(source string, questions map[string]string) string {
 	}
 
 	for _, v := range d.Variables {
-		fields := []string{"label = " + tomlText(v.Label)}
-		if v.Unit != "" {
-			fields = append(fields, "unit = "+tomlText(v.Unit))
-		}
-		switch {
-		case v.Text:
-			fields = append(fields, "text = true")
-		case v.File != nil:
-			fields = append(fields, "file = "+tomlList(v.File))
-		case v.Levels != nil:
-			fields = append(fields, "levels = "+tomlList(v.Levels))
-		case v.Date:
-			fields = append(fields, fmt.Sprintf("range = [%s, %s]", dayText(v.Range[0]), dayText(v.Range[1])))
-		default:
-			fields = append(fields, fmt.Sprintf("range = [%s, %s]", plainNumber(v.Range[0]), plainNumber(v.Range[1])))
-		}
-		if v.Step > 0 {
-			fields = append(fields, "step = "+plainNumber(v.Step))
-		}
-		switch {
-		case v.Levels != nil:
-		case v.NinthDecile > 0:
-			fields = append(fields, "ninth_decile = "+plainNumber(v.NinthDecile))
-		case v.Skewed:
-			fields = append(fields, "magnitude = "+plainNumber(v.Magnitude), "skewed = true")
-		case v.Magnitude > 0:
-			fields = append(fields, "magnitude = "+plainNumber(v.Magnitude))
-		}
-		if v.Missing != nil {
-			fields = append(fields, "missing = "+tomlValues(v.Missing))
-		}
-		fmt.Fprintf(&b, "%-*s = { %s }", width, tomlKey(v.Name), strings.Join(fields, ", "))
+		fmt.Fprintf(&b, "%-*s = { %s }", width, tomlKey(v.Name), strings.Join(v.draftFields(), ", "))
 		if question := questions[v.Name]; question != "" {
 			b.WriteString("  # " + question)
 		}
 		b.WriteString("\n")
 	}
 	return b.String()
+}
+
+// draftFields returns all that a draft says of a variable, each as "key = value".
+func (v *Variable) draftFields() []string {
+	fields := []string{"label = " + tomlText(v.Label)}
+	if v.Unit != "" {
+		fields = append(fields, "unit = "+tomlText(v.Unit))
+	}
+	switch {
+	case v.Text:
+		fields = append(fields, "text = true")
+	case v.File != nil:
+		fields = append(fields, "file = "+tomlList(v.File))
+	case v.Levels != nil:
+		fields = append(fields, "levels = "+tomlList(v.Levels))
+	case v.Date:
+		fields = append(fields, fmt.Sprintf("range = [%s, %s]", dayText(v.Range[0]), dayText(v.Range[1])))
+	default:
+		fields = append(fields, fmt.Sprintf("range = [%s, %s]", plainNumber(v.Range[0]), plainNumber(v.Range[1])))
+	}
+	if v.Step > 0 {
+		fields = append(fields, "step = "+plainNumber(v.Step))
+	}
+	switch {
+	case v.Levels != nil:
+	case v.NinthDecile > 0:
+		fields = append(fields, "ninth_decile = "+plainNumber(v.NinthDecile))
+	case v.Skewed:
+		fields = append(fields, "magnitude = "+plainNumber(v.Magnitude), "skewed = true")
+	case v.Magnitude > 0:
+		fields = append(fields, "magnitude = "+plainNumber(v.Magnitude))
+	}
+	if v.Missing != nil {
+		fields = append(fields, "missing = "+tomlValues(v.Missing))
+	}
+	return fields
+}
+
+// summary lists in a few lines all that [Dictionary.text] takes from the table. A key without a wording of its own appears as it is written,
+// so that a new one cannot go unread.
+func (d *Dictionary) summary(source string, questions map[string]string) string {
+	var categories, others, asked []string
+	for _, v := range d.Variables {
+		var facts []string
+		for _, field := range v.draftFields() {
+			switch key, value, _ := strings.Cut(field, " = "); {
+			case key == "label" && v.Label == v.Name, key == "range" && v.Range == NoRange: // these reveal nothing
+			case key == "levels":
+				facts = append(facts, strings.Join(v.Levels, ", "))
+			case key == "range":
+				facts = append(facts, strings.Replace(strings.Trim(value, "[]"), ", ", " to ", 1))
+			case key == "magnitude":
+				facts = append(facts, "about "+value)
+			default:
+				facts = append(facts, field)
+			}
+		}
+
+		entry := strings.TrimSuffix(v.Name+" ("+strings.Join(facts, "; ")+")", " ()")
+		if v.Levels != nil {
+			categories = append(categories, entry)
+		} else {
+			others = append(others, entry)
+		}
+		if question := questions[v.Name]; question != "" {
+			asked = append(asked, v.Name+": "+question)
+		}
+	}
+
+	text := "All members will see this dictionary, drafted from " + source + ":\n"
+	row := func(title string, entries ...string) {
+		if len(entries) > 0 {
+			text += fmt.Sprintf("  %-10s %s\n", title, strings.Join(entries, ", "))
+		}
+	}
+	row("levels", categories...)
+	row("values", others...)
+	if len(d.Missing) > 1 && !slices.Equal(d.Missing, FixedMissing) { // the empty text is always there
+		row("missing", tomlTexts(d.Missing)...)
+	}
+	for _, question := range asked {
+		row("check", question)
+	}
+	return text
 }
 
 // tomlValues writes numbers plainly, and other texts in quotes.

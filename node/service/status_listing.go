@@ -67,9 +67,9 @@ type Listed struct {
 	Health   *health.Report   `json:"health,omitempty"`   // while it runs, or should start, with this hospital's approval
 	Activity *health.Activity `json:"activity,omitempty"` // while it is open: Now for programs
 
-	Summary      string               `json:"summary,omitempty"`   // what it trains or asks, and the main figures of a finished training
-	PlainSummary string               `json:"-"`                   // likewise, with a training's outcome in place of its call
-	Namesakes    []catalogue.Namesake `json:"namesakes,omitempty"` // other studies that the name in the request could mean
+	Summary      string               `json:"summary,omitempty"`       // what it trains or asks, and the main figures of a finished training
+	PlainSummary string               `json:"plain_summary,omitempty"` // likewise, with a training's outcome in place of its call
+	Namesakes    []catalogue.Namesake `json:"namesakes,omitempty"`     // other studies that the name in the request could mean
 }
 
 // Ended explains why a study has ended without results.

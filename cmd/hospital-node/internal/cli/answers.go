@@ -95,6 +95,22 @@ func (a *App) NewInterview() *Interview {
 	return i
 }
 
+// CanAsk reports whether a person reads both outputs at a terminal, and can answer there.
+func (a *App) CanAsk() bool {
+	return !a.JSON && !a.Remote && isTerminal(a.Stdin) && a.Screen().IsTerminal()
+}
+
+// Confirm reports whether the person answers a question with yes. It needs [App.CanAsk].
+func (a *App) Confirm(ctx context.Context, question string) bool {
+	a.Screen().Clear()
+	typed, _ := a.NewInterview().read(ctx, question+" [y/N] ")
+	return isYes(typed)
+}
+
+func isYes(typed string) bool {
+	return slices.Contains([]string{"y", "yes"}, strings.ToLower(strings.TrimSpace(typed)))
+}
+
 func isTerminal(stream any) bool {
 	file, is := stream.(interface{ Fd() uintptr })
 	return is && term.IsTerminal(int(file.Fd()))

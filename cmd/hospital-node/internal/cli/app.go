@@ -101,7 +101,5 @@ func (a *App) AskYes(question string) bool {
 	if err != nil && answer == "" {
 		fmt.Fprintln(a.Stderr, "\nStandard input has ended without an answer. Run the command in a terminal.")
 	}
-
-	answer = strings.ToLower(strings.TrimSpace(answer))
-	return answer == "y" || answer == "yes"
+	return isYes(answer)
 }

@@ -19,6 +19,7 @@ type Dictionary struct {
 	IsGiven bool   // a person has chosen it, rather than a study or a draft
 
 	IsDrafted bool            // from patients, so a person has to read it before other hospitals do
+	Summary   string          // of all that the draft reveals
 	LeftOut   []table.LeftOut // the columns that the draft lacks
 
 	term string // of the outcome, as the drafted table's headers have decided it
@@ -73,5 +74,7 @@ func (r Request) DraftDictionary(ctx context.Context, own table.Mapping, site st
 	if err != nil {
 		return Dictionary{}, cli.BadInput(err)
 	}
-	return Dictionary{Text: []byte(remark + drafted.Dictionary), IsDrafted: true, LeftOut: append(drafted.LeftOut, sites...), term: r.term}, nil
+	return Dictionary{
+		Text: []byte(remark + drafted.Dictionary), IsDrafted: true, Summary: drafted.Summary, LeftOut: append(drafted.LeftOut, sites...), term: r.term,
+	}, nil
 }

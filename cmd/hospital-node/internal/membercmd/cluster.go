@@ -266,6 +266,14 @@ func describeCoalition(r *roster.Roster) string {
 	return training.Secrecy(t, openings, tolerated)
 }
 
+// minToTrain returns how many members must be online for a training of a new proposal.
+func minToTrain(t protocol.Thresholds) int {
+	if safe := t.WithSafeQuorum(); safe.Dropouts == t.Dropouts {
+		t = safe
+	}
+	return max(t.SmallestSet(), t.LeastHolders())
+}
+
 // DescribeQuorum says how many members a training of a new proposal needs. It returns "" for two, which reveal no sums.
 func DescribeQuorum(t protocol.Thresholds) string {
 	if t.Parties < 3 {
@@ -277,7 +285,7 @@ func DescribeQuorum(t protocol.Thresholds) string {
 		name = "The safe quorum is"
 		t = safe
 	}
-	needed := max(t.SmallestSet(), t.LeastHolders())
+	needed := minToTrain(t)
 	training := fmt.Sprintf(". A training goes on while %d are online", needed)
 	if needed > t.Quorum() {
 		training = fmt.Sprintf(" for a vote, but a sum needs %d, so a training pauses while fewer are online", needed)

@@ -46,8 +46,6 @@ type keygenReport struct {
 	Share  string    `json:"share"`  // file, secret; empty at a member that holds none
 	Record string    `json:"record"` // file: what was signed; likewise
 	invitation.KeyCost
-
-	members int
 }
 
 func newClusterKeygen(a *cli.App) *cobra.Command {
@@ -109,26 +107,19 @@ func runKeygen(ctx context.Context, a *cli.App, f *keygenFlags) (*keygenReport, 
 		return report, err
 	}
 
-	signers := "members"
-	holders := "hospitals"
-	if report.members > report.Key.Holders {
-		signers = "holders"
-		holders = "holders"
-	}
-	a.Printf("%s: epoch %d with a Paillier key of %d bits that nobody holds, signed by all %s.\n", report.File, report.Epoch,
-		report.Key.Bits, signers)
-	if report.Share == "" {
-		a.Printf("Any %d of the %d holders decrypt. This hospital holds no share.\n", report.Key.Threshold, report.Key.Holders)
-	} else {
-		a.Printf("Any %d of the %d %s decrypt. This hospital's share is in %s: back it up with\n"+
-			"`hospital-node keys backup --home %s --roster %s`. The previous epoch's share is erased, if there was one.\n",
-			report.Key.Threshold, report.Key.Holders, holders, report.Share, words.Shell(f.home), words.Shell(report.File))
-	}
-	if report.Key.InsecureTest {
+	key := report.Key
+	a.Printf("The key is ready. Nobody holds it whole; any %d of its %d holders decrypt.\n", key.Threshold, key.Holders)
+	if key.InsecureTest {
 		a.Printf("THE KEY IS A TEST KEY AND PROTECTS NOTHING.\n")
 	}
-	if report.Share != "" {
+	if a.Verbose {
+		a.Printf("It has %d bits, and is in %s, the roster of epoch %d. Any share of an earlier key is erased.\n", key.Bits, report.File, report.Epoch)
 		a.Printf("%d candidates, %.1f s, %.1f MB sent.\n", report.Candidates, report.Seconds, float64(report.BytesSent)/1e6)
+	}
+	if report.Share == "" {
+		a.Printf("This hospital holds no share.\n")
+	} else {
+		a.Printf("Back up this hospital's share:\nhospital-node keys backup --home %s --roster %s\n", words.Shell(f.home), words.Shell(report.File))
 	}
 	return report, nil
 }

@@ -140,33 +140,35 @@ func found(ctx context.Context, a *cli.App, f *foundFlags) (_ *foundReport, err 
 	}
 
 	r := &foundReport{Federation: f.federation, Invitations: reportInvitations(list)}
-	if replaced {
-		a.Printf("These replace this home's earlier invitations, which are no longer valid.\n")
-	}
-	printInvitations(a, r.Invitations)
-	if len(r.Invitations) == 1 {
-		a.Printf("\n%s", study.BetweenTwo)
-	}
 	if f.dropouts < 0 {
 		tolerated.Dropouts = invitation.DefaultDropouts(tolerated.Parties, f.liars)
 	}
-	if quorum := DescribeQuorum(tolerated); quorum != "" {
-		a.Printf("\n%s\n", quorum)
+	if tolerated.Parties == 2 {
+		a.Printf("Founded %s. %s", f.federation, study.BetweenTwo)
+	} else {
+		a.Printf("Founded %s; a training needs %d of its %d members.\n", f.federation, minToTrain(tolerated), tolerated.Parties)
+	}
+	if replaced {
+		a.Printf("This home's earlier invitations are no longer valid.\n")
+	}
+	printInvitations(a, r.Invitations)
+
+	if quorum := DescribeQuorum(tolerated); quorum != "" && a.Verbose {
+		a.Printf("%s\n", quorum)
 	}
 	if risk := DescribeMajority(tolerated); risk != "" {
-		a.Printf("\n%s\n", risk)
+		a.Printf("%s\n", risk)
 	}
 	if gain := describeStrictGain(tolerated); gain != "" {
-		a.Printf("\n%s\n", gain)
+		a.Printf("%s\n", gain)
 	}
 	if why, flags := describeHolderLimit(tolerated); why != "" {
-		a.Printf("\n%s To use it, repeat this command with %s before you send the invitations.\n", why, flags)
+		a.Printf("%s To use it, repeat this command with %s before you send the invitations.\n", why, flags)
 	}
 	if len(r.Invitations) > 1 {
-		a.Printf("\nUnless another hospital joins with --address, all others depend on %s as their only relay: while its node is off,\n"+
-			"they cannot connect to each other, and studies pause.\n", f.name)
+		a.Printf("Unless another joins with --address, all depend on %s as their only relay.\n", f.name)
 	}
-	a.Printf("\nThey can join only while this hospital's node is running: %s\n", installed.startCommand(f.home))
+	a.Printf("Start this node, so that they can join:\n%s\n", installed.startCommand(f.home))
 	return r, nil
 }
 
@@ -219,10 +221,9 @@ func reportInvitations(list []*invitation.Invitation) []invitedReport {
 }
 
 func printInvitations(a *cli.App, list []invitedReport) {
-	a.Printf("%s. Send each to its hospital; each works once, until %s.\n", words.Count(len(list), "invitation"),
-		list[0].Until.Local().Format("2 January"))
+	a.Printf("Send each hospital its line, which works once, until %s.\n", list[0].Until.Local().Format("2 January"))
 	for _, i := range list {
-		a.Printf("\n%s:\nhospital-node join %s\n", i.Name, i.Invitation)
+		a.Printf("%s:\nhospital-node join %s\n", i.Name, i.Invitation)
 	}
 }
 

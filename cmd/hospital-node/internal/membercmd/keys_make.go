@@ -28,9 +28,9 @@ import (
 // cluster_keygen.go.
 
 const (
-	nodeAnswersIn   = 30 * time.Second // a node that has not read a request by then makes no keys
-	proposalComesIn = 5 * time.Second  // a proposal may still be on its way when its code is typed
-	showSearchEvery = 5 * time.Second
+	nodeAnswersIn    = 30 * time.Second // a node that has not read a request by then makes no keys
+	proposalComesIn  = 5 * time.Second  // a proposal may still be on its way when its code is typed
+	pipedStatusEvery = 5 * time.Minute
 )
 
 func newKeysMake(a *cli.App) *cobra.Command {
@@ -92,7 +92,7 @@ func makeKeyByNode(ctx context.Context, a *cli.App, f *keygenFlags, r *roster.Ro
 		instructf(a, "%s", holders)
 	}
 
-	watch := &keyWatch{app: a, home: f.home, roster: r, request: request, timeout: f.timeout, begun: time.Now()}
+	watch := &keyWatch{app: a, home: f.home, roster: r, request: request, timeout: f.timeout, begun: time.Now(), shownAt: time.Now()}
 	next, err := watch.follow(ctx)
 	if err != nil {
 		return nil, err
@@ -138,8 +138,10 @@ type keyWatch struct {
 	timeout time.Duration // 0: none
 	begun   time.Time
 
-	shown   string
-	shownAt time.Time
+	shown      string // the latest line of progress
+	shownAt    time.Time
+	hindrance  string // the latest line that has stayed on the screen, while it holds
+	hinderedAt time.Time
 }
 
 // follow returns the roster with the new key once the node serves studies under it.
@@ -186,8 +188,8 @@ func (w *keyWatch) check() error {
 	case p.Request == w.request.ID && p.Failure != nil:
 		return fmt.Errorf("no key was made: %s. %s", p.Failure.Why, describeFailedRequest(w.home, w.roster))
 	case !running:
-		w.show("This hospital's node is not running. The ceremony resumes when it is started.")
-		p.Waiting = map[string]time.Time{"this hospital's node": w.shownAt}
+		w.noteHindrance("This hospital's node is not running. The ceremony resumes when it is started.")
+		p.Waiting = map[string]time.Time{"this hospital's node": w.hinderedAt}
 	// The progress file names the request that the node has read last, so the node has not read this one.
 	case p.Request != w.request.ID && time.Since(w.begun) > nodeAnswersIn:
 		return errors.Join(fmt.Errorf("%s: %w: only a node of this version that runs without --study and --roster makes keys", w.home,
@@ -195,6 +197,11 @@ func (w *keyWatch) check() error {
 	case p.Request != w.request.ID:
 		return nil
 	default:
+		pause := ""
+		if p.Paused != nil {
+			pause = p.Paused.String()
+		}
+		w.noteHindrance(pause)
 		w.show(strings.Replace(p.Line, w.request.Terms.String(), "the key", 1))
 	}
 
@@ -212,24 +219,22 @@ func (w *keyWatch) check() error {
 	return nil
 }
 
-// show prints a new line. Lines with counts replace each other on a terminal, and elsewhere come at a slower pace.
+// show updates the status line. A pipe gets that line rarely, unless with --verbose.
 func (w *keyWatch) show(line string) {
-	// A line that differs from the last only in its digits is an update of a counter.
-	withoutDigits := strings.NewReplacer("0", "", "1", "", "2", "", "3", "", "4", "", "5", "", "6", "", "7", "", "8", "", "9", "").Replace
-	counting := withoutDigits(line) == withoutDigits(w.shown)
-	if line == "" || line == w.shown || counting && !w.app.Live() && time.Since(w.shownAt) < showSearchEvery {
+	if line != "" && line != w.shown && (w.app.Live() || w.app.Verbose || time.Since(w.shownAt) >= pipedStatusEvery) {
+		w.shown, w.shownAt = line, time.Now()
+		w.app.Statusf("%s", line)
+	}
+}
+
+// noteHindrance prints why the ceremony cannot go on, once for each reason. An empty line ends the hindrance.
+func (w *keyWatch) noteHindrance(line string) {
+	if line == w.hindrance {
 		return
 	}
-
-	w.shown = line
-	w.shownAt = time.Now()
-
-	// Lines without a counter, and lines with a command to copy, stay on the screen.
-	if w.app.Live() && !strings.ContainsAny(line, "0123456789") || strings.Contains(line, "hospital-node ") {
-		w.app.Screen().Clear()
+	w.hindrance, w.hinderedAt = line, time.Now()
+	if line != "" {
 		w.app.Progressf("%s", line)
-	} else {
-		w.app.Statusf("%s", line)
 	}
 }
 
@@ -353,7 +358,6 @@ func reportKey(f *keygenFlags, next *roster.Roster, cost invitation.KeyCost) (*k
 	}
 
 	report := &keygenReport{
-		members: len(next.Members),
 		File:    f.out,
 		Epoch:   next.Epoch,
 		Hash:    next.Hash().String(),

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -95,7 +96,7 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 			Args:  cli.OneArg("the study: its name, or the beginning of its hash"),
 			RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
 				f.timed = cmd.Flags().Changed("timeout")
-				return run(cmd.Context(), a, f, args[0])
+				return run(cmd.Context(), a, f, append(args, "")[0])
 			}),
 		}
 		cli.HomeFlag(c, &f.Home)
@@ -110,6 +111,14 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 		}
 		switch use {
 		case "approve":
+			c.Use = use + " [NAME]"
+			needsName := c.Args
+			c.Args = func(cmd *cobra.Command, args []string) error {
+				if len(args) == 0 && a.CanAsk() {
+					return nil
+				}
+				return needsName(cmd, args)
+			}
 			f.DefineConsents(c)
 			f.DefineFolder(c)
 			cli.ExactFlag(c, &f.Exact)
@@ -132,7 +141,8 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 				"its remedy. --verbose adds each variable, the exact question and more on each risk.", showStudy),
 		one("approve", "Approve a study for this hospital",
 			"Shows the study unless you have seen it, and approves it. It starts when enough hospitals have\n"+
-				"approved it and are connected. A training without noise needs --exact from each approver.\n\n"+
+				"approved it and are connected. A training without noise needs --exact from each approver.\n"+
+				"At a terminal and without NAME, it shows the only study that waits for a decision, and asks.\n\n"+
 				"If the study has a question on this hospital's table, a terminal offers the answers. Otherwise the\n"+
 				"command is printed with --answer for each.", approveStudy),
 		one("reject", "Reject a study; this is final", "", refuseStudy),
@@ -214,10 +224,14 @@ func listStudies(ctx context.Context, a *cli.App, f *Flags, name []string) (*stu
 		}
 		a.Printf("%-24s %-10s %s, %s  %s  %s\n", l.Name, l.State, l.AskedBy, l.Asked, rows, l.Now)
 
+		summary := l.PlainSummary
+		if a.Verbose {
+			summary = l.Summary
+		}
 		if named[l.Name] > 1 {
-			a.Printf("  (%s) %s\n", catalogue.Mark(l.Hash, l.Results), l.Summary)
-		} else if l.Summary != "" {
-			a.Printf("  %s\n", l.Summary)
+			a.Printf("  (%s) %s\n", catalogue.Mark(l.Hash, l.Results), summary)
+		} else if summary != "" {
+			a.Printf("  %s\n", summary)
 		}
 	}
 	return &studiesReport{all}, nil
@@ -262,15 +276,23 @@ func writeStudyFiles(ctx context.Context, f *Flags, hash string) error {
 	return writeNewFolder(f.files, files) // whose names node/study/proposal has checked
 }
 
-// approveStudy approves the study that the person read last under this name. If there is none, it shows the study first.
-func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
+// approveStudy approves the study that the person read last under this name. If there is none, it shows the study first. Without a
+// name, it shows the only waiting study, and asks.
+func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (_ *Report, err error) {
+	client := service.NewClient(f.Home)
+	asks := name == ""
+	if asks {
+		if name, err = onlyWaiting(ctx, a, client); err != nil {
+			return nil, err
+		}
+	}
+
 	// A decision goes by the typed word, so that the node can check it against what was read under that name.
 	hash, err := a.FindCurrent(ctx, f.Home, name)
 	if err != nil {
 		return nil, err
 	}
 
-	client := service.NewClient(f.Home)
 	reply := service.Reply{
 		Approve: true,
 		Accept:  f.Accepts(),
@@ -289,11 +311,18 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 		}
 		reply.IsTextOld = true
 	}
-	listed, err := client.Answer(ctx, name, reply)
 	text := ""
+	if asks {
+		shown, err := askApproval(ctx, a, client, hash, reply)
+		if err != nil {
+			return nil, err
+		}
+		reply.Hash, reply.Text, text = shown.Hash, shown.TextHash(), shown.Text
+	}
+	listed, err := client.Answer(ctx, name, reply)
 
 	// The node refuses the approval of a study that nobody has read. So it is shown, and approved by the hash of what was shown.
-	if unread := (*service.UnreadError)(nil); errors.As(err, &unread) && !unread.Other {
+	if unread := (*service.UnreadError)(nil); errors.As(err, &unread) && !unread.Other && !asks {
 		var shown *service.Shown
 		if shown, err = client.Show(ctx, name, ""); err != nil {
 			return nil, err
@@ -321,6 +350,39 @@ func approveStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Repo
 	}
 	a.Printf("%s\n", listed.Now)
 	return &Report{Listed: *listed, Text: text}, nil
+}
+
+// onlyWaiting returns the hash of the only study that waits for this hospital's decision.
+func onlyWaiting(ctx context.Context, a *cli.App, client *service.Client) (string, error) {
+	all, err := client.List(ctx)
+	if err != nil {
+		return "", err
+	}
+
+	waiting := slices.DeleteFunc(all, func(l service.Listed) bool { return !l.AwaitsDecision() })
+	switch {
+	case len(waiting) == 0:
+		return "", cli.BadInput(errors.New("no study waits for this hospital's decision"))
+	case len(waiting) > 1 || !a.CanAsk():
+		return "", cli.BadInput(errors.New("name one of the studies that wait for a decision: `hospital-node study list` has them"))
+	}
+	return waiting[0].Hash, nil
+}
+
+// askApproval shows a study, and returns what it has shown if the person agrees. A yes replaces no consent that needs a flag.
+func askApproval(ctx context.Context, a *cli.App, client *service.Client, hash string, reply service.Reply) (*service.Shown, error) {
+	shown, err := client.Show(ctx, hash, "")
+	if err != nil {
+		return nil, err
+	}
+
+	a.Printf("%s", approvalText(a, shown))
+	if how := howToApproveShown(a, shown); how != "" && len(reply.Accept) == 0 && reply.Folder == "" {
+		a.Printf("%s", how)
+	} else if a.Confirm(ctx, "Approve it for this hospital?") {
+		return shown, nil
+	}
+	return nil, cli.BadInput(errors.New("nothing was approved"))
 }
 
 // writeNewFolder writes files, whose names have no folder, into a folder that must not exist yet.
