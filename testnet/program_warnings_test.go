@@ -67,7 +67,7 @@ consilium.fit(model, data, test=data, epochs=2, best="auc", norm="joint", accept
 		return s.workload.(*programTraining).plan.Bundle
 	}
 	expect := func(name string, b *trainer.Bundle, words ...string) {
-		for _, word := range []string{"control =", "fine_auc =", "widens_range =", "refines_faint =", "round integers"} {
+		for _, word := range []string{"control =", "fine_auc =", "widens_range =", "refines_faint =", "tensor_levels =", "round integers"} {
 			if strings.Contains(string(b.Encode()), word) != slices.Contains(words, word) {
 				t.Errorf("%s: want only %q in\n%s", name, words, b.Encode())
 			}
@@ -76,11 +76,11 @@ consilium.fit(model, data, test=data, epochs=2, best="auc", norm="joint", accept
 
 	command, files := fmt.Sprintf("program = '%s train.py'\n", python), map[string]string{"train.py": script}
 	earlier := pack(command, "", files)
-	expect("a new run", earlier, "control =", "fine_auc =", "widens_range =", "refines_faint =", "round integers")
+	expect("a new run", earlier, "control =", "fine_auc =", "widens_range =", "refines_faint =", "tensor_levels =", "round integers")
 
 	earlier.JointNorms.Control, earlier.Loop.FineAUC = 0, false
 	unchosen := strings.Replace(script, `, norm="joint", accept=["buffers"]`, "", 1) // which a new run would refuse
 	earlier.Run, earlier.Files = []string{"train.py"}, []trainer.File{{Name: "train.py", Text: unchosen}}
-	files = map[string]string{"p.toml": strings.Replace(string(earlier.Encode()), "widens_range = true\nrefines_faint = true\n", "", 1)}
+	files = map[string]string{"p.toml": strings.Replace(string(earlier.Encode()), "widens_range = true\nrefines_faint = true\ntensor_levels = true\n", "", 1)}
 	expect("a pack", pack(fmt.Sprintf("program = '%s'\n", python), "file = 'p.toml'\n", files), "round integers")
 }

@@ -18,7 +18,7 @@ import (
 
 // The state of a training has the model, the optimiser's moments and perhaps the best model, and is up to sixteen times as large as
 // the sum that changes it. So a round writes and hashes only its sum, as an entry of a log, and the whole state becomes a checkpoint
-// when the log has grown to its size. A restart replays the log.
+// when the log has grown to a few times its size. A restart replays the log.
 //
 // All hospitals make their checkpoints after the same rounds. The description of a round then names a manifest, which lists the
 // checkpoint and the entries, and a hospital that is behind fetches those that it lacks. Each entry has a checksum of the state that
@@ -26,6 +26,7 @@ import (
 const (
 	minLoggedState = 256 << 10 // bytes; a smaller state is written whole, and travels with the posts of its round
 	maxEntries     = 64        // bounds the time of a replay where sums are short
+	maxLog         = 3         // times the state; a longer log saves few writes, and a hospital that is behind fetches all of it
 )
 
 // Replayer applies the entries of a log of sums. The zero value refuses every entry.
@@ -54,13 +55,13 @@ func (n *Node) logOrCheckpoint(next position, sum protocol.Vector) (position, un
 		return next, asCheckpoint(next)
 	}
 
-	// It is also due once the log would be as large as the state.
+	// It is also due once the log would be too large.
 	width := wordSize(sum)
 	size := uint64(width * len(sum))
 	for _, entry := range n.pieces[1:] {
 		size += entry.Size
 	}
-	if size >= uint64(len(next.state)) {
+	if size >= maxLog*uint64(len(next.state)) {
 		return next, asCheckpoint(next)
 	}
 

@@ -33,7 +33,7 @@ type heavy struct {
 	faultyIn    int // the step after which this hospital has a wrong state; 0: none
 }
 
-const heavyState, heavySum = minLoggedState + 100, minLoggedState/16 + 100
+const heavyState, heavySum = minLoggedState + 100, maxLog*minLoggedState/16 + 100
 
 func (heavy) Close() {}
 

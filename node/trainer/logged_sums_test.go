@@ -186,15 +186,39 @@ func TestSumsOfRelease040LeadToTheSameStates(t *testing.T) {
 
 // Release 0.5.0 has logged sums of computation 4. A release that applies sums differently raises that number, keeps the old arithmetic
 // for these sums, and calls it here.
-func TestSumsOfRelease050LeadToTheSameStates(t *testing.T) {
-	logged := readLoggedTrainings(t, "0.5.0")
-	for name, p := range loggedPlans(t) {
+func TestSumsOfRelease050LeadToTheSameStates(t *testing.T) { checkReplay(t, "0.5.0", loggedPlans(t)) }
+
+func TestSumsOfRelease0190LeadToTheSameStates(t *testing.T) {
+	checkReplay(t, "0.19.0", sharedLevelPlans(t))
+}
+
+// sharedLevelPlans are those of release 0.19.0's file. In its sums the first tensor raises the level twice, and the second is in turn
+// without a gradient, faint and ordinary.
+func sharedLevelPlans(t *testing.T) map[string]*Plan {
+	plans := map[string]*Plan{}
+	for name, c := range map[string]struct {
+		size     int
+		settings Settings
+	}{"Adam": {minPlainSize / 2, torchAdam}, "momentum": {minPlainSize / 2, Settings{Optimiser: Momentum}}, "small": {5, torchAdam}} {
+		b := &Bundle{Method: methodFit, Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{c.size}}, {Name: "v", DType: "F32", Shape: []int{c.size}}}}
+		b.options.WidensRange, b.options.RefinesFaint = true, true
+
+		var err error
+		plans[name], err = NewPlan(Plan{Bundle: b, Settings: c.settings, Study: "logged", Parties: 4, Rounds: 6, Smallest: 10})
+		require.NoError(t, err)
+	}
+	return plans
+}
+
+func checkReplay(t *testing.T, release string, plans map[string]*Plan) {
+	logged := readLoggedTrainings(t, release)
+	for name, p := range plans {
 		state := logged[name].First
 		for i, round := range logged[name].Rounds {
 			var err error
 			state, err = p.Apply(state, round.Sum)
 			if got := crc32.ChecksumIEEE(state); err != nil || got != round.Checksum {
-				t.Fatalf("%s, round %d: the state has the checksum %08x, want %08x as under 0.5.0 (%v)", name, i, got, round.Checksum, err)
+				t.Fatalf("%s, round %d: the state has the checksum %08x, want %08x as under %s (%v)", name, i, got, round.Checksum, release, err)
 			}
 		}
 

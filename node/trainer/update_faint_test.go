@@ -69,7 +69,7 @@ func TestAdamFollowsFaintGradients(t *testing.T) {
 		"ordinary ones":        {minPlainSize, [][2]float64{{0.01, 1e-4}}},
 		"after none at all":    {minPlainSize, [][2]float64{{0.01, 0}, {0.01, 3e-8}, {0.01, 6e-8}}},
 		"in a small model":     {100, [][2]float64{{0.01, 2e-7}, {0.01, 2e-7}}},
-		"beside a wider range": {minPlainSize, [][2]float64{{1e6, 1e-4}, {1e6, 1e-4}}},
+		"beside a wider range": {minPlainSize, [][2]float64{{1e6, 2e-7}, {1e6, 2e-7}}},
 	} {
 		if got := newFederation(t, torchAdam, refiningBundle(c.size)).adamError(c.sizes...); !(got < 1e-3) {
 			t.Errorf("%s: the error is %.1e of the change", name, got)
@@ -117,7 +117,7 @@ func TestALargeTensorTakesOneWordInTheFirstStep(t *testing.T) {
 	s, err := f.plan.decodeState(f.state)
 	require.NoError(t, err)
 
-	require.NoError(t, f.plan.firstFaintBlock().apply(s, nil))
+	require.NoError(t, f.plan.levelBlock(s).apply(s, make([]int64, 2*maxLevel)))
 	if got, want := f.plan.changeBlock(s).length, 3*maxFirstFaint+1; got != want {
 		t.Errorf("got %d words, want %d", got, want)
 	}

@@ -3,6 +3,7 @@ package trainer
 import (
 	"errors"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -14,7 +15,7 @@ import (
 // wideningBundle returns a new pack of consilium.fit with one tensor.
 func wideningBundle(size int) *Bundle {
 	b := &Bundle{Method: methodFit, Tensors: []Tensor{{Name: "w", DType: "F32", Shape: []int{size}}}}
-	b.options.WidensRange = true
+	b.options.WidensRange, b.options.TensorLevels = true, true
 	return b
 }
 
@@ -58,6 +59,46 @@ func TestTheRangeWidensBeforeAGradientExceedsIt(t *testing.T) {
 			tolerance := 1e-7 + 1e-12*math.Abs(want)
 			if r.Shortened > 0 || !(math.Abs(large/want-1) <= 1e-6) || !(math.Abs(small-0.001) <= tolerance) {
 				t.Errorf("%s, step %d: got %v and %v, want %v and 0.001; %d are clipped", name, i+1, large, small, want, r.Shortened)
+			}
+		}
+	}
+}
+
+// Each case has the sizes of two tensors' gradients in the count and in the steps. A stored pack has one level for both.
+func TestEachTensorHasItsOwnLevel(t *testing.T) {
+	for name, c := range map[string]struct {
+		sizes                [][2]float64
+		words                float64 // for each weight, after the last step
+		clips, sharedClipped int     // steps with their own levels, and with one
+	}{
+		"one is large":           {[][2]float64{{3, 0.01}, {3, 0.01}, {3, 0.01}}, 1.5, 0, 0},
+		"the other grows":        {[][2]float64{{900, 0.1}, {900, 0.1}, {900, 2}, {900, 900}}, 2, 0, 0},
+		"the other thaws":        {[][2]float64{{900, 0}, {900, 0}, {900, 0}, {900, 900}}, 2, 0, 0},
+		"it thaws to small ones": {[][2]float64{{900, 0}, {900, 0}, {900, 0.01}}, 1.5, 0, 0},
+		"the other jumps":        {[][2]float64{{900, 0.01}, {900, 0.01}, {900, 900}, {900, 900}}, 2, 1, 0},
+		"both jump":              {[][2]float64{{0.01, 0.01}, {0.01, 0.01}, {900, 900}, {900, 900}}, 2, 1, 1},
+	} {
+		for _, settings := range []Settings{torchAdam, {Optimiser: Momentum}} {
+			play := func(hasOwnLevels bool) (words float64, clips int) {
+				b := refiningBundle(minPlainSize)
+				b.options.TensorLevels = hasOwnLevels
+				f := newFederation(t, settings, b)
+				random := rand.New(rand.NewPCG(1, 2))
+				for _, size := range c.sizes {
+					r, _ := f.descendAt(random, size)
+					clips += min(r.Shortened, 1)
+				}
+
+				s, err := f.plan.decodeState(f.state)
+				require.NoError(t, err)
+				return float64(f.plan.changeBlock(s).length) / float64(f.plan.Size()), clips
+			}
+
+			if words, clips := play(true); words != c.words || clips != c.clips {
+				t.Errorf("%s, %s: %v words a weight and %d clipped steps, want %v and %d", name, settings.Optimiser, words, clips, c.words, c.clips)
+			}
+			if words, clips := play(false); words != 2 || clips != c.sharedClipped {
+				t.Errorf("%s, %s, one level: %v words and %d clipped steps, want 2 and %d", name, settings.Optimiser, words, clips, c.sharedClipped)
 			}
 		}
 	}

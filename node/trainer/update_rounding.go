@@ -69,3 +69,13 @@ func roundWordPairs(out protocol.Vector, change delta, scale float64, isFaint bo
 		out[2*i+1] = rounded / (1 << lowBits)
 	}
 }
+
+// dequantised spreads a float32 evenly over the numbers that round to it, given a number that is uniform in [0, 1). Otherwise the
+// digits of a finer sum would show which values are one hospital's alone, and also whose, if the program has not weighed its loss.
+func dequantised(x, uniform float64) float64 {
+	if x == 0 {
+		return 0
+	}
+	_, exponent := math.Frexp(x)
+	return x + math.Ldexp(uniform-0.5, exponent-24)
+}

@@ -8,7 +8,10 @@ import (
 	"math"
 	"math/big"
 	"math/bits"
+	"slices"
 	"sync"
+
+	"consilium/internal/base/cores"
 )
 
 // The sampler draws an integer z with probability proportional to exp(−z²/2σ²), the discrete Gaussian with σ = Width. It is the
@@ -118,29 +121,74 @@ var tables = sync.OnceValue(func() *gaussianTables {
 	return t
 })
 
-// AddNoise adds an independent discrete Gaussian sample to every value. Equal seeds give equal noise. Its time is independent of the
-// noise: a trial has no branch and no index that depends on its value, except that one in 2⁴² takes a slower path.
+// AddNoise adds an independent discrete Gaussian sample to every value. Equal seeds give equal noise, on any number of cores: it is the
+// accepted trials of one key stream, in their order. Its time is independent of the noise: a trial has no branch and no index that depends
+// on its value, except that one in 2⁴² takes a slower path.
 func AddNoise(values []int64, seed [32]byte) {
 	block, err := aes.NewCipher(seed[:])
 	if err != nil {
 		panic("gaussian: " + err.Error()) // the key length is fixed by the type
 	}
+	addAccepted(values, block)
+}
 
+const (
+	runTrials = 1 << 14 // that a core takes at once
+	maxRuns   = 64      // that are held in memory together
+)
+
+func addAccepted(values []int64, block cipher.Block) {
 	// The rare slow path has a key stream of its own, so that taking it does not shift the bits of later trials.
-	trials := cipher.NewCTR(block, make([]byte, aes.BlockSize))
 	furtherBits := cipher.NewCTR(block, append([]byte{1}, make([]byte, aes.BlockSize-1)...))
 
+	runs := make([]run, min(maxRuns, max(1, len(values)/runTrials)))
+	for first := 0; len(values) > 0; {
+		runs = runs[:min(len(runs), max(1, len(values)/runTrials))]
+		length := min(runTrials, len(values)+len(values)%2) // even, so that each run begins at a block of the stream
+		cores.Each(len(runs), func(i int) { runs[i].draw(block, first+i*length, length, &runs[i]) })
+
+		for i := range runs {
+			r := &runs[i]
+			if r.needsFurtherBits { // which ones depends on the runs before it
+				r.draw(block, first+i*length, length, furtherBits)
+			}
+			n := min(len(values), len(r.accepted))
+			for j, z := range r.accepted[:n] {
+				values[j] += int64(z)
+			}
+			values = values[n:]
+		}
+		first += length * len(runs)
+	}
+}
+
+// run holds the results of consecutive trials. It is also a cipher.Stream without bits, which notes that a trial has asked for some.
+type run struct {
+	accepted         []int32
+	needsFurtherBits bool
+}
+
+func (r *run) XORKeyStream(_, _ []byte) { r.needsFurtherBits = true }
+
+// draw makes count trials, from the one with the number first on.
+func (r *run) draw(block cipher.Block, first, count int, furtherBits cipher.Stream) {
+	trials := cipher.NewCTR(block, binary.BigEndian.AppendUint64(make([]byte, 8), uint64(first)*trialBytes/aes.BlockSize))
+	r.needsFurtherBits = false
+
 	t := tables()
-	buffer := make([]byte, trialBytes*min(256, 2*len(values)))
-	for i := 0; i < len(values); {
+	samples, n := slices.Grow(r.accepted[:0], count)[:count], 0
+	buffer := make([]byte, trialBytes*min(256, count))
+	for ; count > 0; count -= len(buffer) / trialBytes {
+		buffer = buffer[:trialBytes*min(256, count)]
 		clear(buffer)
 		trials.XORKeyStream(buffer, buffer)
-		for random := buffer; len(random) >= trialBytes && i < len(values); random = random[trialBytes:] {
+		for random := buffer; len(random) >= trialBytes; random = random[trialBytes:] {
 			z, accepted := t.trial((*[trialBytes]byte)(random), furtherBits)
-			values[i] += z & -int64(accepted) // adds z if it is accepted and 0 if not, without a branch
-			i += int(accepted)
+			samples[n] = int32(z) // the next trial overwrites a rejected one, which needs no branch
+			n += int(accepted)
 		}
 	}
+	r.accepted = samples[:n]
 }
 
 // trial returns a candidate, and 1 if it is accepted. The random bytes are 128 bits for x, and a word with the leading bits of the

@@ -1,15 +1,18 @@
 package gaussian
 
 import (
+	"crypto/aes"
 	"crypto/cipher"
 	"crypto/sha256"
 	"encoding/binary"
 	"math"
 	"math/big"
+	"runtime"
 	"slices"
 	"testing"
 
 	"consilium/internal/test/long"
+	"consilium/internal/test/require"
 )
 
 func noise(n int, seed string) []int64 {
@@ -188,8 +191,53 @@ func TestNoiseHasKnownAnswers(t *testing.T) {
 	}
 }
 
+// closeCalls is a block cipher whose key stream sends every 5,000th trial to the slow path, where the further bits decide it.
+type closeCalls struct{ aes cipher.Block }
+
+func (c closeCalls) BlockSize() int      { return aes.BlockSize }
+func (c closeCalls) Decrypt(_, _ []byte) { panic("a key stream is never decrypted") }
+
+func (c closeCalls) Encrypt(to, counter []byte) {
+	const y = stride - 1
+	closeCall := trialOf(fraction{}, tables().acceptance(y*y).high>>(64-uniformBits), 0, y)
+
+	number, isOfTrials := binary.BigEndian.Uint64(counter[8:]), counter[0] == 0
+	c.aes.Encrypt(to, counter)
+	if at := number * aes.BlockSize % (5000 * trialBytes); isOfTrials && at < trialBytes {
+		copy(to[:aes.BlockSize], closeCall[at:])
+	}
+}
+
+// A round that is resumed, by another release or on another machine, must get the noise that it had.
+func TestNoiseIsThatOfOneTrialAfterAnother(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(0))
+	plain, err := aes.NewCipher(make([]byte, 32))
+	require.NoError(t, err)
+
+	for _, block := range []cipher.Block{plain, closeCalls{plain}} {
+		trials := cipher.NewCTR(block, make([]byte, aes.BlockSize))
+		furtherBits := cipher.NewCTR(block, append([]byte{1}, make([]byte, aes.BlockSize-1)...))
+		var want []int64
+		for len(want) < (maxRuns+2)*runTrials+1 {
+			var random [trialBytes]byte
+			trials.XORKeyStream(random[:], random[:])
+			if z, accepted := tables().trial(&random, furtherBits); accepted == 1 {
+				want = append(want, z)
+			}
+		}
+
+		for cores, length := range map[int]int{1: 3 * runTrials, 2: 777, 5: len(want)} {
+			runtime.GOMAXPROCS(cores)
+			got := make([]int64, length)
+			if addAccepted(got, block); !slices.Equal(got, want[:length]) {
+				t.Errorf("%T: %d values on %d cores get other noise than one trial after another gives", block, length, cores)
+			}
+		}
+	}
+}
+
 func BenchmarkAddNoise(b *testing.B) {
-	values := make([]int64, 100_000)
+	values := make([]int64, 4_000_000)
 	for b.Loop() {
 		AddNoise(values, [32]byte{1})
 	}

@@ -22,7 +22,7 @@ const (
 // Those for the disk are fitted to within a factor of 1.6, to models of 200 to 600,000 weights at four hospitals.
 const (
 	writtenPerSent  = 2.5   // a round keeps what it sends and receives, for restarts
-	writtenPerWord  = 6     // bytes of the log of sums, and of its checkpoints
+	writtenPerWord  = 5     // bytes of the log of sums, and of its checkpoints
 	writtenPerRound = 100e3 // bytes of small messages and of the status
 )
 

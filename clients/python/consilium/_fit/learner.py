@@ -84,6 +84,7 @@ class BatchTotals(NamedTuple):
     examples: int
     denominator: float  # of the loss, for each example
     has_nan_loss: bool  # at this rank
+    factor: float = 1.0  # by which the gradient of the shared weights is too large
 
 
 class Evaluation(NamedTuple):
@@ -217,13 +218,14 @@ class Learner:
                 result.denominators[name] = total / result.tested
         return result
 
-    def backward(self, share: int, seed: int) -> BatchTotals:
-        """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank."""
-        factor, totals = self._accumulate(share, seed, JointNorms([]))
-        self._combine_ranks(factor)
+    def backward(self, share: int, seed: int, weighs: bool = False) -> BatchTotals:
+        """Samples so many readable examples, and leaves the gradient of their loss in the parameters' grad at every rank. If it weighs,
+        that of the shared weights has the factor of _loss_weight."""
+        factor, totals = self._accumulate(share, seed, JointNorms([]), weighs)
+        self._combine_ranks(factor, totals.factor)
         return totals
 
-    def backward_jointly(self, share: int, seed: int, number: int, averages: np.ndarray) -> BatchTotals:
+    def backward_jointly(self, share: int, seed: int, number: int, averages: np.ndarray, weighs: bool = False) -> BatchTotals:
         """Is backward in the round with that number, with the joint averages of the BatchNorm layers. It overwrites these with this
         hospital's contribution to the next ones."""
         norms = self._joint_norms
@@ -233,25 +235,30 @@ class Learner:
         values = torch.tensor(averages, device=next(self.model.parameters()).device)
         try:
             with norms.one_round(number, values):
-                factor, totals = self._accumulate(share, seed, norms)
+                factor, totals = self._accumulate(share, seed, norms, weighs)
         except RuntimeError:  # as from a gradient penalty that the trial has not met; an error of the program's own is raised again
-            totals = self.backward(share, seed)
+            totals = self.backward(share, seed, weighs)
             _log_local_round()
             return totals
 
-        self._combine_ranks(factor)
+        self._combine_ranks(factor, totals.factor)
         torchrun.add(values)
         averages[:] = array(values) / torchrun.COUNT
         return totals
 
-    def _accumulate(self, share: int, seed: int, norms: JointNorms) -> tuple[float, BatchTotals]:
+    def _accumulate(self, share: int, seed: int, norms: JointNorms, weighs: bool) -> tuple[float, BatchTotals]:
         """Computes this rank's gradient, and returns its factor in the hospital's."""
         self.train_mode()
         self.zero_grad()
 
         # The gradient is Σ d·∇mean / Σ d over the batches of all ranks, where d is a batch's denominator. Each rank accumulates with
-        # d/unit, for its first d as unit, and _combine_ranks multiplies by unit/Σ d.
-        used, total, unit, has_nan_loss = list[int](), 0.0, 0.0, False
+        # d/unit, for a unit near its first d, and _combine_ranks multiplies by unit/Σ d. With a weight, the unit and that divisor are
+        # powers of two over the weight, so that their ratio changes no digit.
+        used, total, unit, weight, has_nan_loss = list[int](), 0.0, 0.0, 0.0, False
+
+        def near(denominator: float) -> float:
+            return 2.0**math.frexp(denominator)[1] / weight if weight else denominator
+
         for chosen in self._draws(share, seed, used):
             indices, denominator = list[int](), 0.0
             for batch in self.learn.batches(chosen, seed, self.micro_batch):
@@ -259,17 +266,28 @@ class Learner:
                 loss = self.loss(batch.data, len(batch.indices))
                 indices, denominator = indices + batch.indices, denominator + loss.denominator
                 if loss.denominator:  # otherwise all targets are ignored, and the mean is NaN
-                    unit = unit or loss.denominator  # keeps the gradients within the range of 16-bit floats
+                    if weighs and not weight:
+                        weight = self._loss_weight(loss.denominator / len(batch.indices), len(used) + len(chosen), share, seed)
+                    unit = unit or near(loss.denominator)  # keeps the gradients within the range of 16-bit floats
                     norms.backward(loss.mean * (loss.denominator / unit), len(batch.indices) / unit)
                     has_nan_loss |= bool(loss.mean.isnan())
 
-            for rank_indices, rank_denominator in torchrun.gather((indices, denominator)):
+            ranks = torchrun.gather((indices, denominator, weight))
+            weight = max(rank_weight for _, _, rank_weight in ranks)  # a rank without a batch has none
+            for rank_indices, rank_denominator, _ in ranks:
                 used += rank_indices
                 total += rank_denominator
 
         # A sampler's further draws give the hospital no more weight.
         totals = BatchTotals(min(len(used), share), self._weigh(total / max(len(used), 1), share, seed), has_nan_loss)
-        return unit / total if total else 0, totals
+        return (unit / near(total), totals._replace(factor=total / near(total))) if total else (0, totals)
+
+    def _loss_weight(self, denominator: float, drawn: int, share: int, seed: int) -> float:
+        """The digits, from 1 to 2, of the hospital's own part in the weight that the node gives each term of the loss. Multiplied into the
+        gradient afterwards, they would name the hospital (node/trainer/update_denominator.go). denominator is that of an example."""
+        readable = len(self.learn) - len(self.learn.unreadable)
+        batch = drawn if self.learn.sampler else min(drawn, readable)
+        return 2 * math.frexp(readable * self._weigh(denominator, share, seed) / denominator / batch)[0]
 
     def _draws(self, share: int, seed: int, used: list[int]) -> Iterator[list[int]]:
         """The examples of a batch, and then others in place of those that cannot be read. The caller adds the readable ones to used."""
@@ -291,14 +309,17 @@ class Learner:
         is_plain_total = share == len(self.learn) and denominator == 1  # so that the sum has only the total weight of all hospitals
         return denominator * self.learn.sampler.mean_weight(self.learn.unreadable) * (1 if is_plain_total else sampler.blur(share, seed))
 
-    def _combine_ranks(self, factor: float) -> None:
-        """Sums the ranks' gradients, each times its factor, and averages their running statistics."""
+    def _combine_ranks(self, factor: float, excess: float) -> None:
+        """Sums the ranks' gradients, each times its factor, and averages their running statistics. The node divides the shared gradients
+        by excess, and does not see the hospital's own."""
         for parameter in self._weights:
             gradient = torch.zeros_like(parameter) if parameter.grad is None else parameter.grad
             parameter.grad = gradient.to_dense() if gradient.is_sparse else gradient
             if factor != 1:
                 parameter.grad *= factor
             torchrun.add(parameter.grad)
+        for parameter in self._own:
+            parameter.grad /= excess
 
         for value in self._tensors("statistic", "own") if torchrun.COUNT > 1 else ():
             if value.is_floating_point() and not value.requires_grad:

@@ -112,14 +112,16 @@ def _train(learner: Learner, task: Task, joint: dict[str, np.ndarray]) -> tuple[
     if not settings.get("gradient"):
         raise SystemExit(OLD_NODE)
 
+    weighs = settings.get("factor", False)  # an older node would not divide by it
     if len(task.norms):
-        totals = learner.backward_jointly(share, task.entropy, task.number, task.norms)
+        totals = learner.backward_jointly(share, task.entropy, task.number, task.norms, weighs)
     else:
-        totals = learner.backward(share, task.entropy)
+        totals = learner.backward(share, task.entropy, weighs)
     learner.step_own(settings["rate"])
     gradients = _fetch_gradients(learner)
     arrays = state.trained(learner.model, joint, without=gradients) | gradients
-    return arrays, {"gradient": True, "denominator": totals.denominator, "batch": totals.examples, "has_nan_loss": totals.has_nan_loss}
+    return arrays, {"gradient": True, "denominator": totals.denominator, "batch": totals.examples, "factor": totals.factor,
+                    "has_nan_loss": totals.has_nan_loss}
 
 
 def _fetch_gradients(learner: Learner) -> dict[str, np.ndarray]:
