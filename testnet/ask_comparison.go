@@ -23,35 +23,31 @@ import (
 
 // This file has the end of `demo --outcome`, which shows whether joining has helped.
 
-// compareAlone returns a table of the only question's network, trained at each hospital alone and by all together. It is empty for a
-// network that has no such baselines. Its only error is that of ctx.
-func compareAlone(ctx context.Context, r *AskReport, c *cohort.Cohort, reseeded string) (comparison.Table, error) {
+// compareAlone adds a table of the only question's network, trained at each hospital alone and by all together, unless the network has
+// no such baselines. Its only error is that of ctx.
+func (r *AskReport) compareAlone(ctx context.Context, c *cohort.Cohort, reseeded string) error {
 	s := comparison.Study{Network: r.asked, State: r.known, Names: c.Names, Tables: c.Tables}
 	if r.Training == nil || !s.Suits() {
-		return comparison.Table{}, nil
+		return nil
 	}
 	joint := s.Joint()
 	if joint.Tested == 0 {
-		return comparison.Table{}, nil
+		return nil
 	}
 
 	baselines, err := reference.CompareNetwork(ctx, s.Network, s.Tables)
 	if err != nil {
-		return comparison.Table{}, err
+		return err
 	}
-	t := s.Table(joint, baselines)
+	if r.Comparison = s.Table(joint, baselines); r.Comparison == nil {
+		return nil
+	}
+	r.Results.Verdict = r.Comparison.Verdict
 	if !r.Noise {
-		t.Note = describeBetterAlone(c.Names, baselines.Alone, joint, reseeded)
+		r.poorOptimum = describeBetterAlone(c.Names, baselines.Alone, joint, reseeded)
+		r.Comparison.Note = r.poorOptimum
 	}
-	return t, nil
-}
-
-// closingTable returns that table for a terminal.
-func (r *AskReport) closingTable() string {
-	if r.comparison.Rows == nil {
-		return ""
-	}
-	return comparisonText(r.comparison.Caption, r.comparison.Rows) + paragraph(r.comparison.Note)
+	return nil
 }
 
 // describeBetterAlone names the hospital whose own model is clearly better than the joint one, or returns "". alone has a model for

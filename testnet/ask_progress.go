@@ -24,13 +24,11 @@ func (q *questions) subject() string {
 	}
 
 	call, _ := nnetcall.Read(q.Questions[0].Text)
-	if !call.Has("hidden") {
-		return "Regression"
+	subject := words.Capital(strings.TrimPrefix(call.Model(), "a "))
+	if call.Model() == nnetcall.NeuralNetwork {
+		subject += fmt.Sprintf(" with %s hidden units", words.And(strings.Split(strings.Trim(call.Option("hidden"), "c()"), ", ")))
 	}
-	if q.Questions.IsAdaptive() { // which chooses its units
-		return "Neural network"
-	}
-	return fmt.Sprintf("Neural network with %s hidden units", words.And(strings.Split(strings.Trim(call.Option("hidden"), "c()"), ", ")))
+	return subject
 }
 
 // trainingProgress is what the lines of progress show of the hospitals' state.

@@ -9,14 +9,33 @@ import (
 	"consilium/node/results"
 )
 
-// Text returns the results as `study results` prints them, and then what only a rehearsal can add. Its table comes last, where a terminal
-// still shows it.
+// Text returns the results as `study results` prints them, with what only a rehearsal can add. The table of a model comes first, and
+// stands in place of the hospitals' own figures unless isVerbose is set.
 func (r *AskReport) Text(isVerbose bool) string {
-	text := "\n" + strings.TrimRight(r.resultsText(isVerbose), "\n") + "\n" + r.checkText()
-	if r.comparison.Rows == nil {
-		text += "Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n"
+	text := paragraph(r.resultsText(isVerbose))
+	if r.Comparison != nil {
+		text = "\n" + r.Comparison.Text(isVerbose) + "\n" + strings.TrimPrefix(text, "\n")
 	}
-	return text + r.runText() + r.closingTable() + paragraph(strings.Join(r.validation, "\n")) + paragraph(r.caveat)
+	if !isVerbose && r.poorOptimum != "" {
+		text += r.poorOptimum + "\n"
+	}
+	if r.validation != nil {
+		text += strings.Join(r.validation, "\n") + "\n"
+	}
+
+	if r.Caveat == "" || isVerbose {
+		text += "\n"
+	}
+	text += r.checkText() + r.Pauses.Text()
+	if r.Caveat == "" {
+		text += "Counts below 5 are not shown to readers. The hospitals that take part know the totals.\n"
+	} else {
+		text += r.Caveat + "\n"
+	}
+	if isVerbose {
+		text += r.runText()
+	}
+	return text
 }
 
 // resultsText leaves out the hospitals' own curves, whose columns would not fit a terminal.
@@ -26,26 +45,24 @@ func (r *AskReport) resultsText(isVerbose bool) string {
 	for i := range page.Trainings {
 		page.Trainings[i].Own = nil
 	}
-	return results.Text(page, results.Reader{Findings: r.localFit, IsVerbose: isVerbose})
+	return results.Text(page, results.Reader{
+		Findings: r.localFit, IsVerbose: isVerbose, IsBrief: !isVerbose && r.Caveat != "", HasFigures: r.Comparison != nil,
+	})
 }
 
 // checkText says what the hospitals saw, and whether their totals were right.
 func (r *AskReport) checkText() string {
-	var b strings.Builder
-	if s := r.Shares; s != nil {
-		steps := "of regressions, at their end"
-		if s.Steps > 0 {
-			steps = fmt.Sprintf("in %s of regressions", words.Count(s.Steps, "step"))
-		}
-		fmt.Fprintf(&b, "\nThe hospitals computed on secret shares: any %s nothing. They saw %s over all hospitals, and %s %s.\n",
-			coalitionLearns(r.Threshold-1), words.Count(s.Sums, "total"), words.Count(s.Coefficients, "number"), steps)
-	} else if r.Noise {
-		fmt.Fprintf(&b, "\nCheck: all totals are those of the hospitals' numbers with their noise. The largest difference is %d.\n",
-			r.AggregateError)
-	} else {
-		fmt.Fprintf(&b, "\nCheck: all totals are exact. The largest difference from the plain totals is %d.\n", r.AggregateError)
+	s := r.Shares
+	if s == nil { // any other sum has failed the run
+		return "Every sum equals the one computed in the clear.\n"
 	}
-	return b.String()
+
+	steps := "of regressions, at their end"
+	if s.Steps > 0 {
+		steps = fmt.Sprintf("in %s of regressions", words.Count(s.Steps, "step"))
+	}
+	return fmt.Sprintf("The hospitals computed on secret shares: any %s nothing. They saw %s over all hospitals, and %s %s.\n",
+		coalitionLearns(r.Threshold-1), words.Count(s.Sums, "total"), words.Count(s.Coefficients, "number"), steps)
 }
 
 // runText says how long the run took, and how to repeat it.
@@ -61,5 +78,5 @@ func (r *AskReport) runText() string {
 		took = fmt.Sprintf("%s in %.1f s, of which %d %s", words.Count(len(sums), "sum"), r.Seconds, r.trainingSums,
 			words.Plural(r.trainingSums, "was a training step", "were training steps"))
 	}
-	return fmt.Sprintf("%s.\n%s\nAgain: %s\n", took, r.Pauses.Text(), r.Replay)
+	return fmt.Sprintf("%s.\nAgain: %s\n", took, r.Replay)
 }

@@ -34,7 +34,7 @@ func TestADropoutThatLastsIsReportedOnce(t *testing.T) {
 Round 4: west was still away. Its update is not in the sum.
 Round 6: west dropped out in phase describe. Its update is not in the sum.
 `
-	if text := reportWithOneDropout().Text(); !strings.Contains(text, want) {
+	if text := reportWithOneDropout().Text(false); !strings.Contains(text, want) {
 		t.Errorf("the text is:%s", text)
 	}
 }

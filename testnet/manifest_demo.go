@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -120,6 +121,8 @@ func (r *manifestReader) checkRehearsable() error {
 
 func (r *manifestReader) printNotes(c *cohort.Cohort) {
 	for _, note := range c.Notes {
-		r.demo.Progressf("%s", note)
+		if r.demo.IsVerbose || !slices.Contains(c.Routine, note) {
+			r.demo.Progressf("%s", note)
+		}
 	}
 }

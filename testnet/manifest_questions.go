@@ -231,7 +231,8 @@ func (r *tablesReader) makeJobs(s *scenario) error {
 
 	asked := r.asked()
 	asked.Variables = outcome.Except(asked.Variables, outcome.Subtracted(asked.Questions))
-	c.Notes = append(cohort.DescribeReading(reports, c.Tables, asked, c.Drafted != ""), c.Notes...)
+	notes, routine := cohort.DescribeReading(reports, c.Tables, asked, c.Drafted != "")
+	c.Notes, c.Routine = append(notes, c.Notes...), routine
 	for i, j := range s.jobs {
 		for _, sentence := range slices.Concat(j.OutOfRange, j.ForecastValidation(r.ctx)) {
 			c.Notes = append(c.Notes, r.sources[i].Name+": "+sentence)

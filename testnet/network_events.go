@@ -27,8 +27,10 @@ type Event struct {
 
 	// loss is that of the joint model on all test patients, after a training round of a demonstration. Otherwise it is nil.
 	// That of an nnet is the latest that the hospitals had summed before the round.
-	loss    *float64
-	hasLoss bool // of its training rounds
+	loss *float64
+
+	posting  protocol.Phase // in which the scheme posts an update; Describe on secret shares, where none is posted
+	departed []string       // hospitals that have dropped out during the round, and are in its sum
 
 	shownStep      string   // if set, people see it in place of Step
 	prolongs       bool     // the fault keeps a hospital away that is away already
@@ -61,6 +63,10 @@ const (
 	unreached = "unreached" // the study has ended before the round of a fault
 )
 
+var postingPhases = map[string]protocol.Phase{
+	protocol.SchemeShamir: protocol.Deal, protocol.SchemePaillier: protocol.Deal, protocol.SchemeMasked: protocol.Mask,
+}
+
 // emit reports an event, and keeps it for the timeline. The caller holds the network's lock.
 func (n *network) emit(e Event) {
 	s := n.scenario
@@ -69,9 +75,12 @@ func (n *network) emit(e Event) {
 	e.Rounds = s.workload.lastRound()
 	e.AtMost = traits.mayEndEarly
 	e.trainingRounds = traits.trainingRounds
+	if traits.fixedRounds > 0 {
+		e.trainingRounds, e.AtMost = traits.fixedRounds, false
+	}
+	e.posting = postingPhases[s.study.Scheme]
 	if e.What == RoundDone {
 		e.hospitals = s.names()
-		e.hasLoss = s.curve != nil || traits.isOneNetwork && s.study.Privacy == nil
 	}
 
 	n.timeline = append(n.timeline, e)

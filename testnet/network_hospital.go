@@ -282,9 +282,12 @@ func (n *network) completeRound(number uint64, r *roundRecord, report *rounds.Ro
 		before = previous.traffic
 	}
 	r.traffic = n.traffic()
+	var departed []string
 	for _, h := range n.hospitals[1:] {
 		if _, faulted := r.dropped[h.party]; h.isAbsent() && !faulted {
 			r.dropped[h.party] = protocol.Describe // it was away from the start
+		} else if h.isAbsent() && slices.Contains(r.included, h.party) {
+			departed = append(departed, h.name)
 		}
 	}
 
@@ -320,6 +323,7 @@ func (n *network) completeRound(number uint64, r *roundRecord, report *rounds.Ro
 		Bytes:    r.traffic.GossipBytes + r.traffic.StreamBytes - before.GossipBytes - before.StreamBytes,
 
 		shownStep: shownStep,
+		departed:  departed,
 	})
 }
 

@@ -28,7 +28,8 @@ func trainings(t *testing.T, fault string) map[string]string {
 // runPrinting runs a manifest. It returns the training rounds that lack a hospital, numbered as the lines of progress do, and those lines.
 func runPrinting(t *testing.T, manifest, mode string) (incomplete []int, printed string) {
 	t.Helper()
-	progress := &Progress{Tell: func(format string, args ...any) { printed += fmt.Sprintf(format+"\n", args...) }}
+	var lines strings.Builder
+	progress := progressInto(&lines, false)
 	opt := silent()
 	opt.Tell = func(e Event) {
 		before := progress.trained
@@ -39,7 +40,7 @@ func runPrinting(t *testing.T, manifest, mode string) (incomplete []int, printed
 
 	_, err := Run(t.Context(), write(t, manifest, nil), mode, opt) // a failed check is an error
 	require.NoError(t, err)
-	return incomplete, printed
+	return incomplete, lines.String()
 }
 
 // In nnet the absence causes a vote between its two rounds, which must not shorten it.
@@ -54,7 +55,7 @@ func TestAFaultCountsTrainingRounds(t *testing.T) {
 		}
 		for _, mode := range modes {
 			got, printed := runPrinting(t, manifest, mode)
-			if !slices.Equal(got, []int{3, 4}) || !strings.Contains(printed, "back before training round 5") || strings.Contains(printed, "Warning") {
+			if !slices.Equal(got, []int{3, 4}) || !strings.Contains(printed, "+ round 5 ") || strings.Contains(printed, "Warning") {
 				t.Errorf("%s in mode %s: the rounds %v lack a hospital, want 3 and 4:\n%s", kind, mode, got, printed)
 			}
 		}

@@ -4,56 +4,68 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
-	"text/tabwriter"
 
 	"consilium/internal/base/words"
+	"consilium/model/curve"
 	"consilium/model/privacy"
 	"consilium/node/budget"
 	"consilium/node/results"
 	"consilium/node/study"
 	"consilium/protocol"
+	"consilium/testnet/comparison"
 	"consilium/testnet/htmlreport"
 )
 
-// Text returns the report for people: what happened in this run, then the table of results and a line of caveats.
-func (r *DemoReport) Text() string {
-	b := &demoText{DemoReport: r}
+// Text returns the report for people: the table of results, what happened in this run, and the caveats. isVerbose adds each hospital's
+// row, the costs and the command that repeats the run.
+func (r *DemoReport) Text(isVerbose bool) string {
+	b := &demoText{DemoReport: r, isVerbose: isVerbose}
 	b.line("")
-
-	switch {
-	case r.Ended != nil:
+	if r.Ended != nil {
 		b.line("As you asked, %v.", r.Ended)
 		b.line("The study ended at all hospitals alike. No total was shown after that, and all totals before are exact.")
 		b.dropouts()
-		b.line("Again: %s", r.Replay)
+		b.detail("Again: %s", r.Replay)
 		return b.String()
-	case r.Shares != nil:
+	}
+
+	if t := b.comparisonTable(); t != nil {
+		b.WriteString(t.Text(isVerbose))
+	} else {
+		b.line("There are no test patients, so nothing is measured.")
+	}
+	b.line("%s", results.Coefficients(r.Coefficients, r.MSE == nil))
+
+	if r.Shares != nil {
 		b.shares()
-	default:
+	} else {
 		b.dropouts()
 		b.check()
 	}
 	b.WriteString(r.Pauses.Text())
-	b.line("Again: %s", r.Replay)
-
-	b.WriteString(results.Coefficients(r.Coefficients, r.MSE == nil))
-	b.metrics()
-	b.line("")
+	b.detail("Again: %s", r.Replay)
+	b.line("%s", b.caveat())
 	if r.page != "" {
 		b.line("Report: %s", r.page)
 	}
-	b.line("%s", b.caveat())
 	return b.String()
 }
 
 type demoText struct {
 	strings.Builder
 	*DemoReport
+	isVerbose bool
 }
 
 func (b *demoText) line(format string, args ...any) { fmt.Fprintf(b, format+"\n", args...) }
+
+// detail is line for what only --verbose prints.
+func (b *demoText) detail(format string, args ...any) {
+	if b.isVerbose {
+		b.line(format, args...)
+	}
+}
 
 // check compares the run with the same training in the clear, and says what it cost.
 func (b *demoText) check() {
@@ -80,78 +92,33 @@ func (b *demoText) noise() {
 	}
 }
 
-func (b *demoText) metrics() {
-	caption, rows := b.comparisonTable()
-	if rows == nil {
-		b.line("\nThere are no test patients, so nothing is measured.")
-		return
+// comparisonTable compares each hospital's own model with the joint and the pooled one. It returns nil without test patients.
+func (b *demoText) comparisonTable() *comparison.Table {
+	model := func(name string, patients int, value func(*htmlreport.Comparison) *float64) comparison.Model {
+		p := curve.Point{Examples: patients, Metrics: map[string]float64{}}
+		for metric, c := range map[string]*htmlreport.Comparison{"accuracy": b.Accuracy, "auc": b.AUC, "mse": b.MSE} {
+			if c != nil && value(c) != nil {
+				p.Metrics[metric] = *value(c)
+			}
+		}
+		return comparison.NewModel(name, p)
 	}
 
-	fmt.Fprint(b, comparisonText(caption, rows))
-}
-
-// comparisonText aligns a table of models below its caption.
-func comparisonText(caption string, rows [][]string) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "\n%s:\n", caption)
-	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', tabwriter.AlignRight)
-	for _, row := range rows {
-		fmt.Fprintln(w, strings.Join(row, "\t")+"\t")
-	}
-	w.Flush()
-	return b.String()
-}
-
-// comparisonTable compares each hospital's own model with the joint and the pooled one. The first row is the head. There are no
-// rows without test patients.
-func (b *demoText) comparisonTable() (caption string, rows [][]string) {
-	all := 0
-	test := 0
+	var all, test int
+	var alone []comparison.Model
 	for _, h := range b.Rows {
 		all += h.Train
 		test += h.Test
+		alone = append(alone, model(h.Name+" alone", h.Train, func(c *htmlreport.Comparison) *float64 { return c.Local[h.Name] }))
 	}
-	if test == 0 {
-		return "", nil
-	}
+	joint := model("all together", b.patientsInARound(), func(c *htmlreport.Comparison) *float64 { return c.Joint })
+	pooled := model("in one table", all, func(c *htmlreport.Comparison) *float64 { return c.Pooled })
 
-	head := []string{"", "patients"}
-	columns := []*htmlreport.Comparison{}
-	for i, c := range []*htmlreport.Comparison{b.Accuracy, b.AUC, b.MSE} {
-		if c != nil {
-			head = append(head, []string{"accuracy", "AUC", "MSE"}[i])
-			columns = append(columns, c)
-		}
+	caption := fmt.Sprintf("On the %d test patients of all hospitals", test)
+	if joint.Examples < all {
+		caption += fmt.Sprintf(" (a round of training had %d of the %d patients, on average)", joint.Examples, all)
 	}
-
-	joint := b.patientsInARound()
-	rows = [][]string{head}
-	add := func(name string, patients int, value func(*htmlreport.Comparison) *float64) {
-		row := []string{name, strconv.Itoa(patients)}
-		for _, c := range columns {
-			row = append(row, formatFigure(value(c), c != b.MSE))
-		}
-		rows = append(rows, row)
-	}
-	for _, h := range b.Rows {
-		add(h.Name+" alone", h.Train, func(c *htmlreport.Comparison) *float64 { return c.Local[h.Name] })
-	}
-	add("all together", joint, func(c *htmlreport.Comparison) *float64 { return c.Joint })
-	add("in one table", all, func(c *htmlreport.Comparison) *float64 { return c.Pooled })
-
-	caption = fmt.Sprintf("On the %d test patients of all hospitals", test)
-	if joint < all {
-		caption += fmt.Sprintf(" (a round of training had %d of the %d patients, on average)", joint, all)
-	}
-	return caption, rows
-}
-
-// formatFigure writes a metric. A share of some hundred test patients has no more than three decimals.
-func formatFigure(x *float64, isShare bool) string {
-	if x == nil || !isShare {
-		return results.Number(x)
-	}
-	return fmt.Sprintf("%.3f", *x)
+	return comparison.New(caption, "patient", alone, []comparison.Model{joint, pooled}, joint)
 }
 
 // patientsInARound returns the mean number of patients in the sums of the training. On secret shares all rows are dealt at the start.
@@ -227,7 +194,7 @@ func (b *demoText) dropouts() {
 	}
 	for _, round := range rounds {
 		if round.Unopened != "" {
-			b.line("Round %d was aborted, and its step was repeated: %s.", round.Round, round.Unopened)
+			b.detail("Round %d was aborted, and its step was repeated: %s.", round.Round, round.Unopened)
 		}
 	}
 }
@@ -269,13 +236,13 @@ func (b *demoText) caveat() string {
 	return describeSums(e, b.Key, len(b.Hospitals), b.Privacy != nil)
 }
 
-// describeSums says in two lines what the sums of a training reveal. key describes the Paillier key, if there is one.
+// describeSums says who could read an update. key describes the Paillier key, if there is one.
 func describeSums(e study.Exposure, key string, hospitals int, isPrivate bool) string {
-	seen := "Each hospital saw only the sums and the model."
+	ofKey := ""
 	if strings.Contains(key, "test key") {
-		seen += " The test key is public, so it protects nothing."
+		ofKey = "The test key is public, so it protects nothing.\n"
 	} else if key != "" {
-		seen += " This process knows the key's factors."
+		ofKey = "This process knows the key's factors.\n"
 	}
 
 	coalition := words.Capital(words.Number(study.Coalition(e))) + words.Plural(study.Coalition(e), " hospital", " hospitals")
@@ -288,7 +255,7 @@ func describeSums(e study.Exposure, key string, hospitals int, isPrivate bool) s
 	if !isPrivate && e.Aggregate < hospitals {
 		risk += ". If a hospital misses a round, any other can estimate its update"
 	}
-	return seen + "\n" + risk + " (SECURITY.md)."
+	return ofKey + risk + " (SECURITY.md)."
 }
 
 func (b *demoText) traffic() {
@@ -298,7 +265,7 @@ func (b *demoText) traffic() {
 		stream += round.BytesStream
 	}
 	n := int64(max(1, len(b.Rounds)*len(b.Hospitals)))
-	b.line("%s of training took %.1f s. In each, a hospital sent %s.", words.Count(len(b.Rounds), "round"), b.Seconds,
+	b.detail("%s of training took %.1f s. In each, a hospital sent %s.", words.Count(len(b.Rounds), "round"), b.Seconds,
 		words.Bytes((gossip+stream)/n))
 }
 
@@ -307,7 +274,7 @@ func (b *demoText) shares() {
 	s := b.Shares
 	b.line("The weights are at most %.1e from the same training in the clear%s.", b.WeightsMaxDiff, allowed(b.WeightsBound))
 	if b.ReplayMaxDiff != nil {
-		b.line("With the same roundings as on shares they are %g apart.", *b.ReplayMaxDiff)
+		b.detail("With the same roundings as on shares they are %g apart.", *b.ReplayMaxDiff)
 	}
 	for _, round := range b.Rounds {
 		for _, d := range round.Dropped {
@@ -323,12 +290,12 @@ func (b *demoText) shares() {
 	if s.Halvings > 0 {
 		b.line("The training left its range, and the rate was halved %s.", words.Count(s.Halvings, "time"))
 	}
-	b.line("\nRange and bits of each intermediate result:")
+	b.detail("\nRange and bits of each intermediate result:")
 	for _, v := range s.Ranges {
-		b.line("  %-24s up to %-10.3g %2d fractional bits, %2d of %d in all",
+		b.detail("  %-24s up to %-10.3g %2d fractional bits, %2d of %d in all",
 			rangeLabels.Replace(v.Name), v.Reach, v.Fraction, v.Needed, v.Available)
 	}
-	b.line("\n%.2f s. A hospital sent %s in %d rounds: %s in %.0f rounds a step.",
+	b.detail("\n%.2f s. A hospital sent %s in %d rounds: %s in %.0f rounds a step.",
 		b.Seconds, words.Bytes(s.Bytes), s.Rounds, words.Bytes(int64(s.BytesPerEpoch)), s.RoundsPerEpoch)
 }
 

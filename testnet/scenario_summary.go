@@ -34,16 +34,20 @@ func (s *scenario) headline(subject string) string {
 // describeRounds returns the summary of a study by secure aggregation. dropouts is a sentence about the dropouts that it tolerates.
 func (s *scenario) describeRounds(subject, dropouts string) string {
 	hidden, costs := describeEncryption(s)
-	lines := []string{
-		s.headline(subject),
-		fmt.Sprintf("Scheme %s: %s. %s", s.study.Scheme, cmp.Or(hidden, schemeSummaries[s.study.Scheme]), dropouts),
+	hidden = cmp.Or(hidden, schemeSummaries[s.study.Scheme])
+	threshold := s.workload.threshold()
+	lines := []string{s.headline(subject), fmt.Sprintf("Scheme %s: %s. %s", s.study.Scheme, hidden, dropouts)}
+	if s.isBrief {
+		lines = []string{
+			fmt.Sprintf("%d libp2p nodes talk over pubsub, without a server.", s.t.Parties),
+			fmt.Sprintf("%s; any %d nodes reconstruct the sum.", words.Capital(hidden), threshold),
+		}
 	}
 	lines = append(lines, costs...)
 	if s.caveatAtEnd {
 		return strings.Join(lines, "\n")
 	}
 
-	threshold := s.workload.threshold()
 	// threshold hospitals reconstruct a secret, and one fewer learn nothing.
 	lines = append(lines, s.study.Secrecy(s.t, threshold, threshold-1))
 	if s.key != nil {

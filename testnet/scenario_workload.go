@@ -58,6 +58,7 @@ type workload interface {
 // traits are the ways in which a workload departs from plain rounds of secure aggregation.
 type traits struct {
 	trainingRounds int           // that are planned, without those that count or evaluate
+	fixedRounds    int           // those of a private network, which never ends early; 0 for other studies
 	countsRounds   bool          // these are known only once the examples are counted
 	trainsBySums   bool          // some rounds of secure aggregation train a model
 	asks           bool          // the study has questions

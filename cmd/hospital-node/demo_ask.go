@@ -27,7 +27,7 @@ const liftAdvice = "A study of these tables would be refused in the same way. To
 
 // runAsk puts questions to hospitals on this machine, and repeats the warnings after their answers.
 func runAsk(ctx context.Context, a *cli.App, d *design, r prepared) (any, error) {
-	d.demo.EndsWithModel = r.model != nil && !a.JSON
+	d.demo.EndsWithModel = r.model != nil
 	d.demo.Reseeded = d.reseededCommand(r.model)
 	result, err := d.runDemo(ctx, a, r.manifest, testnetProgress(a).Event)
 	if err != nil {
@@ -46,7 +46,7 @@ func runAsk(ctx context.Context, a *cli.App, d *design, r prepared) (any, error)
 	a.Printf("%s", asked.Text(a.Verbose))
 	a.WarnAll(r.warnings)
 	if r.model != nil && asked.Answers[0].Model != nil {
-		a.Printf("\n%s", d.describeNextStep())
+		a.Printf("%s", d.describeNextStep())
 	}
 
 	// If some questions were refused, the command fails, although the other answers are printed and saved.
@@ -74,15 +74,12 @@ func (d *design) reseededCommand(m *outcome.Model) string {
 	return strings.Join(slices.Concat([]string{d.path()}, cli.QuoteAll(d.tables), flags, []string{"--ask", words.Shell(call)}), " ")
 }
 
-// describeNextStep gives the commands that lead from a demo's model to predictions.
+// describeNextStep leads from a demo's model to its report and to predictions.
 func (d *design) describeNextStep() string {
-	const predict = "  hospital-node predict new.csv --model %s\n"
 	if d.out == "" {
-		return fmt.Sprintf("To save the model and a report on the method, and then predict for the patients in new.csv:\n  %s --out model\n"+predict,
-			d.replayCommand(), "model")
+		return "--out DIR saves the model and a report.\n"
 	}
-	return fmt.Sprintf("The model is saved, and %s has notes on the method. To predict for the patients in new.csv:\n"+predict,
-		filepath.Join(d.out, "index.html"), words.Shell(d.out))
+	return fmt.Sprintf("Report: %s\n  hospital-node predict new.csv --model %s\n", filepath.Join(d.out, "index.html"), words.Shell(d.out))
 }
 
 // askedReport is the testnet's report, with its answers replaced by the fuller form that the clients read.

@@ -15,6 +15,7 @@ import (
 	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/model/table"
+	"consilium/testnet/comparison"
 )
 
 // figuresAfter returns the numbers that the groups of a pattern match.
@@ -42,30 +43,44 @@ func TestADemoEndsWithItsComparisonAndTheNextStep(t *testing.T) {
 	const method = "Each hospital holds back"
 
 	// The table is computed in the clear, and the line from the nodes' sums.
-	printed := w.run(exitOK, demo)
+	printed := w.run(exitOK, demo+" --verbose")
 	line := slices.Concat(figuresAfter(t, printed, `\n +accuracy +([\d.]+)`), figuresAfter(t, printed, `readmitted = yes with an AUC of ([\d.]+)`))
 	joint := figuresAfter(t, printed, `chur alone.*\n +all together +[\d,]+ +(\S+) +(\S+)`)
 	alone := figuresAfter(t, printed, `bern alone +[\d,]+ +(\S+) +(\S+)`)
 	if !(math.Abs(line[0]-joint[0]) <= 0.006 && math.Abs(line[1]-joint[1]) <= 0.015) || slices.Equal(alone, joint) {
 		t.Errorf("the line has %v, all together %v, and Bern alone %v", line, joint, alone)
 	}
-	for _, unwanted := range []string{method, "Warning", "network"} {
+	w.expect(printed, method)
+
+	// The short form has one AUC for the model.
+	printed = w.run(exitOK, demo+" --out model")
+	if auc := figuresAfter(t, printed, `all together +[\d,]+ +(\S+)`)[0]; auc != joint[1] || strings.Count(printed, "AUC") != 1 {
+		t.Errorf("want only the AUC %v in:\n%s", joint[1], printed)
+	}
+	for _, unwanted := range []string{method, "Warning", "network", "Equation", "Again"} {
 		if strings.Contains(printed, unwanted) {
 			t.Errorf("want no %q in:\n%s", unwanted, printed)
 		}
 	}
-
 	w.followAdvice(printed)
-	w.expect(w.read("model/index.html"), method)
-	w.expect(w.run(exitOK, demo+" --verbose"), method)
+	w.expect(w.read("model/index.html"), method, "The model's equation", "<strong>Joining ")
 
-	var document struct{ Answers []struct{ Note, Text string } }
+	var document struct {
+		Answers    []struct{ Note, Text string }
+		Comparison comparison.Table
+		Caveat     string
+	}
 	require.NoError(t, json.Unmarshal([]byte(w.run(exitOK, demo+" --json --quiet")), &document))
 	if a := document.Answers[0]; !strings.Contains(a.Note, method) || !strings.Contains(a.Text, fmt.Sprintf("AUC %.2f", line[1])) {
 		t.Errorf("the JSON has %+v, want the whole note and the terminal's AUC", a)
 	}
 
-	w.expect(w.run(exitOK, demo+" --outcome age"), "MSE", "R²")
+	if table := document.Comparison; len(table.Alone) != 3 || !(math.Abs(table.Together[0].Metrics["auc"]-joint[1]) <= 0.0005) {
+		t.Errorf("the JSON has %+v, want three hospitals and the AUC %v", table, joint[1])
+	}
+	w.expect(document.Caveat, "could read another's update")
+
+	w.expect(w.run(exitOK, demo+" --outcome age --verbose"), "MSE", "R²")
 }
 
 func TestADemoReadsLikeATraining(t *testing.T) {
@@ -75,19 +90,21 @@ func TestADemoReadsLikeATraining(t *testing.T) {
 	w := newWorkspace(t, "dropouts")
 	const demo = "demo patients.csv --outcome readmitted --exact --model mlp --scheme shamir --rounds 12"
 	printed := w.run(exitOK, demo+" --drop 2@train4+1 --without sex,smoker,systolic")
-	w.expect(printed, "Neural network with 8 hidden units", "The model leaves out", "Each hospital saw only the sums")
+	w.expect(printed, "The model leaves out", "Shamir secret shares; any 3 nodes", "could read another's update")
 
-	opening := regexp.MustCompile(`(?s)Training a neural network on patients.csv.*?\nprepare`).FindString(printed)
+	opening := regexp.MustCompile(`(?s)Training a neural network to predict readmitted = yes.*?\n  rounds 1-3`).FindString(printed)
 	if count := len(strings.Fields(opening)); count == 0 || count > 130 || strings.Contains(printed, "nnet(") {
 		t.Errorf("want at most 130 words before the first round, got %d, and no call:\n%s", count, printed)
 	}
 	if unwanted := regexp.MustCompile(`question|\bask\b|(s|min) left|inferred`).FindString(printed); unwanted != "" {
 		t.Errorf("want no %q in:\n%s", unwanted, printed)
 	}
-	if losses := figuresAfter(t, printed, `(?s) 4/12 +test loss (\S+).*12/12 +test loss (\S+)`); !(losses[1] < losses[0]) {
+
+	printed = w.run(exitOK, demo+" --verbose")
+	if losses := figuresAfter(t, printed, `(?s)round 4 of .*?test loss (\S+).*round 12 of .*?test loss (\S+)`); !(losses[1] < losses[0]) {
 		t.Errorf("the test losses are %v, want them to fall", losses)
 	}
-	w.expect(w.run(exitOK, demo+" --rounds 1 --verbose"), "The dot stands for age,", "nnet(readmitted ~ .")
+	w.expect(printed, "Neural network with 8 hidden units", "The dot stands for age,", "nnet(readmitted ~ .")
 }
 
 func TestAPrivateDemoEndsWithItsMethodWithoutNoise(t *testing.T) {
@@ -95,8 +112,8 @@ func TestAPrivateDemoEndsWithItsMethodWithoutNoise(t *testing.T) {
 	t.Parallel()
 
 	w := newWorkspace(t, "guide")
-	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model")
-	w.expect(printed, "Training a regression", "22 were training steps", "estimated through noise", "bern alone", "trained by the same method")
+	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model --verbose")
+	w.expect(printed, "Regression; 4 hospitals", "round 22 of 22", "22 were training steps", "estimated through noise", "bern alone", "trained by the same method")
 	if sums := figuresAfter(t, printed, `(\d+) sums in`)[0]; sums != 32 && sums != 33 { // noise can feign patients with several rows
 		t.Errorf("it has taken %v sums, want 32 or 33", sums)
 	}
@@ -145,8 +162,7 @@ func TestADemoOffersAnotherSeedAfterAPoorOptimum(t *testing.T) {
 		t.Fatalf("want a line with another seed in:\n%s", printed)
 	}
 
-	const auc = `AUC (?:of )?([\d.]+) \(`
-	if before, after := figuresAfter(t, printed, auc), figuresAfter(t, w.run(exitOK, line[1]), auc); !(after[0] > before[0]) {
+	if before, after := figuresAfter(t, printed, `all together +[\d,]+ +(\S+)`), figuresAfter(t, w.run(exitOK, line[1]), `AUC of ([\d.]+) \(`); !(after[0] > before[0]) {
 		t.Errorf("the AUC goes from %v to %v", before, after)
 	}
 }

@@ -125,7 +125,7 @@ func TestThePrivateRowOfADemoIsTheSavedModel(t *testing.T) {
 
 	auc := func(flags string) float64 {
 		printed := w.run(exitOK, "demo large.csv ash.csv birch.csv cedar.csv --outcome ill --scheme shamir"+flags)
-		return figuresAfter(t, printed, `all together, private +[\d,]+ +\S+ +(\S+)`)[0]
+		return figuresAfter(t, printed, `all together, private +[\d,]+ +(\S+)`)[0]
 	}
 	if whole, without := auc(""), auc(" --drop large@train2"); !(whole > 0.53 && without < 0.47) {
 		t.Errorf("the private row has an AUC of %v, and of %v without the large hospital", whole, without)

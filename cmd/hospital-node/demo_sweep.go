@@ -101,7 +101,8 @@ func runDemoSweep(ctx context.Context, a *cli.App, d *design, m testnet.Manifest
 
 // sweepOptions returns the options that demo and testnet run share.
 func sweepOptions(a *cli.App, out, shard string) (testnet.SweepOptions, error) {
-	opt := testnet.SweepOptions{Dir: out, Progress: sweepProgress(a, time.Now)}
+	printer := a.Printer()
+	opt := testnet.SweepOptions{Dir: out, Progress: func(done, total int) { printer.Count(time.Now(), "run", done, total) }}
 	if shard == "" {
 		return opt, nil
 	}
@@ -117,30 +118,6 @@ func sweepOptions(a *cli.App, out, shard string) (testnet.SweepOptions, error) {
 		return opt, cli.BadInput(errors.New("--shard needs --out, the folder that all shards write to"))
 	}
 	return opt, nil
-}
-
-// sweepProgress returns a function that shows a progress bar. Without a terminal it writes a line every few seconds.
-func sweepProgress(a *cli.App, now func() time.Time) func(done, total int) {
-	const (
-		width    = 30
-		interval = 5 * time.Second
-	)
-	began := now()
-	shown := began
-
-	return func(done, total int) {
-		if total == 0 || !a.Live() && now().Sub(shown) < interval {
-			return
-		}
-		shown = now()
-
-		filled := width * done / total
-		line := fmt.Sprintf("[%s%s] %d of %d", strings.Repeat("#", filled), strings.Repeat(".", width-filled), done, total)
-		if done > 0 && done < total {
-			line += ", " + words.TimeLeft(shown.Sub(began)*time.Duration(total-done)/time.Duration(done))
-		}
-		a.Statusf("%s", line)
-	}
 }
 
 // printSweep prints the report of a sweep, if there is one, and returns the command's error.

@@ -75,7 +75,7 @@ func TestADemoForksTrialsAndLastRuns(t *testing.T) {
 			}
 
 			rest := printed
-			for _, text := range []string{"on altered data", "A known fault", "have the same examples", "round 1/1", "A known fault"} {
+			for _, text := range []string{"on altered data", "A known fault", "have the same examples", "hidden updates posted", "A known fault"} {
 				var found bool
 				if _, rest, found = strings.Cut(rest, text); !found {
 					t.Fatalf("%q is missing, or out of order:\n%s", text, printed)

@@ -93,10 +93,10 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 	expectAtMost(t, r.read(r.printed["found"]), 12, 70)
 	// Each hindrance has a line, and their number depends on when Dresden's node was killed.
 	expectAtMost(t, regexp.MustCompile(`(?m)^Paused: .*\n`).ReplaceAllString(r.read(r.printed["keys make"]), ""), 8, 80)
-	r.expect(r.printed["study watch"], `The results are in bern/results/readmission`)
+	r.expect(r.printed["study watch"], `Report: bern/results/readmission/index.html`)
 	r.expect(r.printed["predict"], `500 of 500 patients have a prediction: probability p of readmitted = yes`)
 	r.expect(r.printed["keys make"], `(?s)key of 512 bits.*Nobody holds it whole; any 3 of its 4 holders decrypt.*TEST KEY`)
-	r.expect(r.printed["study results"], `(?s)A neural network predicts readmitted = yes with an AUC .*Chur's patients alone.*Noise protects each patient`)
+	r.expect(r.printed["study results"], `(?s)A regression with selected curves .* = yes with an estimated AUC .* alone\..*Noise protects each patient`)
 	r.expect(r.path("scored.csv"), `prediction,replaced,replaced_inputs,filled\n.*,0\.\d+,no,,`)
 	for _, home := range []string{"aachen", "chur", "dresden"} {
 		results := filepath.Join("results", "readmission", "results.json")

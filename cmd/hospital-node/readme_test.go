@@ -54,10 +54,12 @@ func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
 
 	// Only the last row has noise.
 	shown := strings.TrimSpace(strings.Split(section, "```")[3])
-	w.expect(printed, shown[:strings.LastIndex(shown, "\n")], "killed in phase describe of training round 5", "back before training round 9")
+	w.expect(printed, shown[:strings.LastIndex(shown, "\n")], "hospital-2 is killed after posting", "the update of hospital-2 still counts",
+		"rounds 6-8    sum without hospital-2", "Joining ", "epsilon = 3", "test key is public", "could read another's update")
+	expectAtMost(t, printed, 25, 190)
 
 	// A demo's noise is fresh, so this bound only says that the median hospital gains. Package reference measures the AUC with fixed noise.
-	if got := figuresAfter(t, printed, `all together, private +2,000 +\S+ +(\S+)`)[0]; !(got > 0.92) {
+	if got := figuresAfter(t, printed, `all together, private +2,000 +(\S+)`)[0]; !(got > 0.92) {
 		t.Errorf("the private network has an AUC of %v", got)
 	}
 }
@@ -115,8 +117,8 @@ func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 	}
 
 	w.run(exitOK, "study watch --home chur "+name)
-	w.expect(w.run(exitOK, "study results --home chur "+name), "A neural network predicts", "Chur's patients alone", "accuracy")
-	w.expect(w.run(exitOK, "study results --verbose --home chur "+name), "hidden = 8")
+	w.expect(w.run(exitOK, "study results --home chur "+name), "selected curves and interactions predicts", "events at Chur")
+	w.expect(w.run(exitOK, "study results --verbose --home chur "+name), "hidden = 8", "Chur's patients alone", "accuracy")
 	if printed := w.run(exitOK, "doctor --home aachen"); strings.Contains(printed, "Everything depends on") {
 		t.Errorf("the federation has a central point:\n%s", printed)
 	}

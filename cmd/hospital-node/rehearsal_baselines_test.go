@@ -34,7 +34,7 @@ func TestEveryRehearsalHasTheSameBaselines(t *testing.T) {
 
 	w := newWorkspace(t, "dropouts")
 	const study = "patients.csv --outcome readmitted --model mlp --scheme shamir --seed 1"
-	printed := w.run(exitOK, "demo "+study)
+	printed := w.run(exitOK, "demo --verbose "+study)
 	want := baselinesIn(printed)
 	if alone := figuresAfter(t, printed, `hospital-1 alone +500 +\S+ +(\S+)`)[0]; len(want) != 10 || !(alone > 0.92) {
 		t.Fatalf("want five models without noise, and an AUC above 0.92 for 500 patients alone:\n%s", printed)
@@ -58,6 +58,8 @@ func TestEveryRehearsalHasTheSameBaselines(t *testing.T) {
 	}
 
 	up := w.startTestnet(study)
+	w.latestStudy("testnet/hospital-2", 1)
+	watch := w.start("study watch --home testnet/hospital-2")
 	address := regexp.MustCompile(`http://\S+`).FindString(up.output())
 	var page string
 	await.Until(t, "the testnet's page has the table", func() bool {
@@ -73,4 +75,18 @@ func TestEveryRehearsalHasTheSameBaselines(t *testing.T) {
 	if shown := baselinesIn(page); !slices.Equal(shown, want) {
 		t.Errorf("the testnet has %v, want the demo's %v", shown, want)
 	}
+	if strings.Contains(page, "AUC of") {
+		t.Errorf("the page has a second AUC beside its table:\n%s", page)
+	}
+
+	up.prints("hospital-node predict")
+	w.expect(up.output(), "Joining ", "one hospital alone", "epsilon = 3")
+	expectAtMost(t, up.output(), 20, 170)
+
+	results := w.run(exitOK, "study results --home testnet/hospital-2 "+w.latestStudy("testnet/hospital-2", 1))
+	w.expect(results, "with an estimated AUC", "events at Hospital-2", "epsilon = 3", "Report: ", "hospital-node predict")
+	expectAtMost(t, results, 12, 110)
+	watch.wait()
+	w.expect(watch.output(), results)
+	expectAtMost(t, watch.output(), 16, 130)
 }

@@ -75,7 +75,7 @@ func TestNoPatientOutlivesARehearsal(t *testing.T) {
 			w.writeCanaries()
 			w.write("tmp/other", "")
 
-			p := w.start("TMPDIR=" + words.Shell(filepath.Join(w.dir, "tmp")) + " hospital-node " + c.line + " --out out")
+			p := w.start("TMPDIR=" + words.Shell(filepath.Join(w.dir, "tmp")) + " hospital-node " + c.line + " --out out --verbose")
 			if c.signal != 0 {
 				await.Until(t, "the nodes run", func() bool { return p.hasEnded() || strings.Contains(p.output(), "sum of all") })
 				if w.findCanaries("tmp") == nil {
@@ -104,7 +104,7 @@ func TestAClosedPipeLeavesNoHomeBehind(t *testing.T) {
 	w := &workspace{t: t, dir: t.TempDir(), program: "sh"}
 	w.writeCanaries()
 	w.write("tmp/other", "")
-	w.write("run.sh", `TMPDIR=$PWD/tmp hospital-node demo tables/all.csv --ask 'glm(died ~ age, binomial)' 2>&1 | grep -m 1 'sum of all'`)
+	w.write("run.sh", `TMPDIR=$PWD/tmp hospital-node demo tables/all.csv --ask 'glm(died ~ age, binomial)' --verbose 2>&1 | grep -m 1 'sum of all'`)
 
 	if w.run(exitOK, "run.sh"); w.findCanaries("tmp") != nil {
 		t.Errorf("the temporary folder keeps %q", w.findCanaries("tmp"))

@@ -145,7 +145,7 @@ func TestAProgramIsPackedAndProposed(t *testing.T) {
 	w.expect(w.run(exitInput, propose+" --file words.json"), "nothing is proposed yet", "Besides source code, the pack has words.json")
 	draft, err := filepath.Glob(filepath.Join(w.dir, "program-*", "study.toml"))
 	require.NoError(t, err)
-	w.expect(w.run(exitOK, "demo "+threeTables+" --study "+draft[0]), "Scheme paillier", "2 rounds")
+	w.expect(w.run(exitOK, "demo "+threeTables+" --verbose --study "+draft[0]), "Scheme paillier", "2 rounds")
 
 	w.expect(w.run(exitFailed, propose+" --setting own=true"), "the untrained model depends on the patients in the table")
 	if printed := w.run(exitInput, propose+" --file bern.csv"); strings.Contains(printed, "study.toml") {

@@ -73,7 +73,7 @@ func studyOfCommand(t *testing.T, line string) string {
 	case strings.HasPrefix(line, "testnet up"):
 		p = w.start(line)
 		defer p.stop()
-		if p.prints("Watch the network") {
+		if p.prints("Watch the rounds") {
 			return digest(w.read("testnet/founding.json")) + " " + thresholds("testnet/*/roster.toml")
 		}
 	case strings.Contains(line, "--away"):

@@ -97,7 +97,7 @@ func TestAPrivateLinePaysOnceAndLendsNoDictionary(t *testing.T) {
 	f.expect(f.until("study show --verbose --home chur "+hash, "(?s).*"), "A model needs about", "does not hide which items")
 	f.approve(hash)
 	f.awaitEnd(hash)
-	f.expect(f.run(exitOK, "study results --home bern "+hash), "estimated through noise")
+	f.expect(f.run(exitOK, "study results --home bern "+hash), "with an estimated AUC")
 	f.expect(f.run(exitInput, "data held-out --home bern --out held.csv "+hash), "learned from all patients")
 
 	// An exact study drafts ranges, and its dictionary is then the latest.

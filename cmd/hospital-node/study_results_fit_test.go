@@ -41,7 +41,7 @@ func TestADemoShowsAValleyAndAnUnusualHospital(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	w.writeValley()
-	printed := w.run(exitOK, "demo "+threeTables+" --outcome ill --exact --model mlp --scheme shamir --out model")
+	printed := w.run(exitOK, "demo "+threeTables+" --outcome ill --exact --model mlp --scheme shamir --out model --verbose")
 	w.expect(printed, "Strongest inputs: sodium and glucose.", "At chur: Glucose is typically", "mix of patients")
 	w.expect(w.read("model/index.html"), "What the model has learned")
 	if strings.Contains(w.read("model/index.html")+w.read("model/report.json"), "typically") {
@@ -70,7 +70,7 @@ func TestLocalFiguresStandBesideTheFirstOneAndReachNoOutlet(t *testing.T) {
 	figuresAfter(t, w.run(exitOK, "study results --home testnet/chur "+name), `AUC .*\nOnly for this hospital.*\n  Glucose is typically ([\d.]+) here`)
 	w.expect(w.run(exitOK, "study results --json --home testnet/chur "+name), `"comparison"`, "Chur's patients alone")
 
-	local := regexp.MustCompile(`typically|local_fit|"comparison"|"alone":\s*[{\d]|Chur(&#39;s|'s)?( patients)? alone|[Aa]t Chur\b`)
+	local := regexp.MustCompile(`typically|local_fit|"comparison"|"alone":\s*[{\d]|Chur(&#39;s|'s)?( patients)? alone|[Aa]t Chur\b|Joining `)
 	for outlet, text := range w.outletsOf("testnet/chur", name) {
 		if found := local.FindString(text); text == "" || found != "" {
 			t.Errorf("%s is empty, or has %q:\n%s", outlet, found, text)

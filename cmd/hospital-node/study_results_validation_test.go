@@ -69,5 +69,5 @@ func TestAPrivateDemoTakesAHelperWithATable(t *testing.T) {
 	t.Parallel()
 
 	w := newWorkspace(t, "guide")
-	w.expect(w.run(exitOK, "demo "+helpedByBern), "on aachen.csv, chur.csv and dresden.csv to predict", "The table fits")
+	w.expect(w.run(exitOK, "demo "+helpedByBern), "Only for Bern", "The table fits")
 }

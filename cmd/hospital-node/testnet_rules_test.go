@@ -71,7 +71,9 @@ func TestATestnetRefusesAModelBesideThatOfNearlyAllUntilItsRulesAreLifted(t *tes
 		" --ask 'glm(readmitted ~ age + smoker, binomial, subset = age > 0)'"
 	w := newWorkspace(t, "ward")
 	up := w.startTestnet(questions + " --name kept")
-	w.expect(up.output(), "apply the disclosure rules", "--lift-rules")
+	if strings.Contains(up.output(), "rules are lifted") {
+		t.Errorf("the rules are lifted without --lift-rules:\n%s", up.output())
+	}
 	if results := w.finishAt("aachen", "kept"); strings.Contains(results, "(Intercept)") || !strings.Contains(results, "differ") {
 		t.Errorf("want two refusals:\n%s", results)
 	}

@@ -152,8 +152,11 @@ func runTestnetUp(ctx context.Context, a *cli.App, f *upFlags) error {
 	// Events queue until the introduction is printed. A terminal that does not read must not hold up the nodes.
 	events := make(chan string, maxQueuedEvents)
 	page, stopPage, err := live.Serve(federation, func(sentence string) {
+		if !strings.HasPrefix(sentence, "\n") { // a result is set off by a blank line instead
+			sentence = time.Now().Format(time.TimeOnly) + "  " + sentence
+		}
 		select {
-		case events <- time.Now().Format(time.TimeOnly) + "  " + sentence:
+		case events <- sentence:
 		default:
 		}
 	})
@@ -262,26 +265,13 @@ func startTestnet(ctx context.Context, federation *standing.Federation, f *upFla
 
 // printUp says how to look at a testnet, and what to try. Each command stands on a line of its own, ready to be pasted.
 func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
-	var names []string
-	for _, h := range r.Hospitals {
-		names = append(names, h.Name)
-	}
-	dir := dirArgument(f.Dir)
-
-	a.Printf("Watch the network, and inject faults, in a browser:\n\n  %s\n\n", r.Page)
-	a.Printf("%s run on this machine, until Ctrl-C here or `hospital-node testnet down%s`.\n", words.And(names), dir)
-	a.Progressf("%s", describeRules(r.Hospitals))
+	a.Printf("%d nodes run in %s until Ctrl-C.\n", len(r.Hospitals), filepath.Clean(f.Dir)+"/")
 	if r.TestKey {
-		a.Printf("The Paillier key is the built-in test key, whose factors everybody knows: it protects nothing.\n")
+		a.Printf("The test key is public, so it protects nothing.\n")
 	}
-	a.Printf("\n")
-	printHospitalStates(a, f.Dir, r.Hospitals)
-
-	var pages [][]string
-	for i, link := range links {
-		pages = append(pages, []string{names[i], link})
+	if lifted := findLifted(r.Hospitals); lifted != nil {
+		a.Progressf("Disclosure rules are lifted at %s, by the %s in each home.", words.And(lifted), policy.File)
 	}
-	a.Printf("\nEach hospital's own page. A link works once, and you choose a passphrase there:\n\n%s", cli.Aligned(pages))
 
 	study := func(verb string, at standing.Status) string {
 		var flags string
@@ -292,65 +282,63 @@ func printUp(a *cli.App, f *upFlags, r *upReport, links []string) {
 	}
 	first := r.Hospitals[0]
 	last := r.Hospitals[len(r.Hospitals)-2:]
-	fault := "pause"
+	a.Printf("Watch the rounds, and kill hospitals: %s\n  hospital-node testnet strike kill:%s%s\n", r.Page, last[1].Name, dirArgument(f.Dir))
+	if r.Study != "" && r.Study == f.Settings.Watched {
+		a.Printf("The rounds are slowed down for that. Choose another pace on the page.\n")
+	}
 
 	if len(r.earlier) > 0 {
-		a.Printf("\nThe testnet has resumed, with %s. In another terminal:\n\n  hospital-node study list --home %s\n",
+		a.Printf("\nThe testnet has resumed, with %s:\n  hospital-node study list --home %s\n",
 			words.Count(len(r.earlier), "study", "studies"), words.Shell(first.Home))
 	}
+	for _, l := range r.earlier {
+		if l.State == proposal.Over { // as by an upgrade, so the page has no rounds to watch
+			a.Printf("%s: %s\n", l.Name, l.Now)
+		}
+	}
+	awaitsApproval := r.Study != "" && (r.pending != nil || !f.startsAtOnce())
 	switch {
 	case r.Study == "" && len(r.earlier) == 0:
-		a.Printf("\nNo study is proposed yet. Press Ctrl-C and repeat this command with --ask QUESTION, or with --outcome COLUMN to train a model.\n"+
-			"Or write a study (docs/reference/studies.md), and propose it in another terminal:\n\n"+
+		a.Printf("\nNo study is proposed yet. Repeat this command with --ask QUESTION or --outcome COLUMN, or propose one in another terminal:\n"+
 			"  hospital-node study propose study.toml --home %s\n", words.Shell(first.Home))
-	case r.Study == "":
 	case r.pending != nil:
 		printPending(a, r.pending)
 		if !f.startsAtOnce() {
 			a.Printf("%s", study("approve", last[0])+study("approve", last[1]))
 		}
-		a.Printf("%s", study("watch", first))
-	case f.Model != "":
-		fault = "kill"
-		a.Printf("\nThe network is training. Follow it on the page, or in another terminal:\n\n%s", study("watch", first))
-	case f.describesStudy():
-		a.Printf("\nThe study is approved. Follow it on the page, or in another terminal, and read its results:\n\n%s",
-			study("watch", first)+study("results", first))
-	default:
-		a.Printf("\nIn another terminal, read the study, approve it at the two hospitals that have not, and follow it:\n\n%s",
-			study("show", last[0])+study("approve", last[0])+study("approve", last[1])+study("watch", first))
+	case awaitsApproval:
+		a.Printf("\nIn another terminal, read the study, and approve it at the two hospitals that have not:\n%s",
+			study("show", last[0])+study("approve", last[0])+study("approve", last[1]))
 	}
-	if r.Study != "" && r.Study == f.Settings.Watched {
-		a.Printf("\nIts rounds are slowed down, so that you have time to kill a hospital. Choose another pace on the page.\n")
+
+	if awaitsApproval || r.Study == "" || a.Verbose {
+		var pages [][]string
+		for i, link := range links {
+			pages = append(pages, []string{r.Hospitals[i].Name, link})
+		}
+		a.Printf("\nEach hospital's own page. A link works once, and you choose a passphrase there:\n%s\n", cli.Aligned(pages))
 	}
-	a.Printf("\nInject a fault (kill, pause or disconnect), and end it:\n\n")
-	a.Printf("  hospital-node testnet strike %s:%s%s\n  hospital-node testnet heal %[2]s%[3]s\n\n", fault, last[1].Name, dir)
 }
 
-// describeRules goes by the homes, which keep the policy of an earlier --lift-rules.
-func describeRules(all []standing.Status) string {
-	var lifted []string
+// findLifted returns the hospitals that apply no disclosure rules. It goes by the homes, which keep the policy of an earlier --lift-rules.
+func findLifted(all []standing.Status) (names []string) {
 	for _, h := range all {
 		if p, err := policy.Of(h.Home); err == nil && len(p.Lift) > 0 { // a node reports a faulty file
-			lifted = append(lifted, h.Name)
+			names = append(names, h.Name)
 		}
 	}
-	if lifted == nil {
-		return "The nodes apply the disclosure rules and charge the privacy budget, as in a study. For tables that are too small, add --lift-rules."
-	}
-	return fmt.Sprintf("Disclosure rules are lifted at %s, by the %s in each home. The privacy budget is charged as in a study.",
-		words.And(lifted), policy.File)
+	return names
 }
 
 // printPending says which consents a study waits for, and lists the commands that give them.
 func printPending(a *cli.App, all []*standing.PendingError) {
-	a.Printf("\nThe study waits for your consent.\n\n")
+	a.Printf("\nThe study waits for your consent.\n")
 	for _, p := range all {
 		for _, c := range p.Missing {
 			a.Printf("  %s: %s\n", p.Hospital, strings.ReplaceAll(c.Text, "\n", " "))
 		}
 	}
-	a.Printf("\nIf you agree, approve it in another terminal, and follow it:\n\n")
+	a.Printf("If you agree, approve it in another terminal:\n")
 	for _, p := range all {
 		a.Printf("  %s\n", p.Command())
 	}

@@ -59,7 +59,7 @@ func (w *workspace) run(code int, line string) string {
 func (w *workspace) startTestnet(arguments string) *process {
 	w.t.Helper()
 	p := w.start("testnet up " + arguments)
-	if !p.prints("Inject a fault") {
+	if !p.prints("testnet strike") {
 		w.t.Fatalf("testnet up %s has ended:\n%s", arguments, p.output())
 	}
 	return p

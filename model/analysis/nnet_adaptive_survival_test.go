@@ -137,6 +137,22 @@ func TestAPrivateSurvivalModelFindsKnownRatiosAndRisks(t *testing.T) {
 	}
 }
 
+func TestAHospitalComparesItsEventsWithThoseThatASurvivalModelExpects(t *testing.T) {
+	long.SkipIfShort(t)
+
+	tables := followedTables(1, 4000, 0.6)
+	n := privateNetwork(t, followUp, "nnet(Surv(days, died) ~ treated + age + marker, adaptive = TRUE, revision = 6)", 3, 4)
+	known := trainWithNoise(t, n, tables, 1, nil)
+
+	alike, sicker := n.questions.ScoreChosen(known, tables[0]).Events, n.questions.ScoreChosen(known, followedTables(2, 4000, 1.2)[0]).Events
+	if ratio := float64(alike.Observed) / alike.Expected; !(ratio > 0.85 && ratio < 1.15) {
+		t.Errorf("a hospital like the others has %+v, want about as many events as expected", *alike)
+	}
+	if ratio := float64(sicker.Observed) / sicker.Expected; !(ratio > 1.6 && ratio < 2.4) {
+		t.Errorf("a hospital with twice the hazard has %+v, want about twice the expected events", *sicker)
+	}
+}
+
 func TestAPrivateSurvivalResultIsComplete(t *testing.T) {
 	tables := followedTables(1, 2000, 0.6)
 	n := privateNetwork(t, followUp, followedCall, 3, 4)

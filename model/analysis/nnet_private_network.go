@@ -88,6 +88,9 @@ func (n *PrivateNetwork) Questions() Together { return n.questions }
 // Charge returns the privacy cost of all sums together.
 func (n *PrivateNetwork) Charge() privacy.Charge { return n.mechanism.Charge }
 
+// Rounds returns the number of training rounds.
+func (n *PrivateNetwork) Rounds() int { return n.questions[0].network().Rounds }
+
 // Clip returns the bound on the L2 norm of one patient's gradient.
 func (n *PrivateNetwork) Clip() float64 { return n.mechanism.Clip }
 

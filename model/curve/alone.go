@@ -12,6 +12,7 @@ func (r *Report) SetAlone(i int, found Own) {
 	own := &r.Own[i]
 	own.Alone = found.Alone
 	own.Comparison = found.Comparison
+	own.Events = found.Events
 	if own.Alone == nil {
 		r.Remarks = append(r.Remarks, Remark{own.Hospital, "The training on its own patients alone failed. The log says why."})
 	}

@@ -20,8 +20,8 @@ import (
 // cross-validated the hospital's own model, which thus learned from fewer patients.
 const crossValidatedMargin = 0.04
 
-// leastGain is the smallest difference of two AUCs that matters.
-const leastGain = 0.01
+// LeastGain is the smallest difference of two AUCs that matters.
+const LeastGain = 0.01
 
 // Scored is a classifier's evaluation on one hospital's test examples. It has patients' values, and is never stored.
 type Scored struct {
@@ -30,6 +30,14 @@ type Scored struct {
 	Scores, Labels []float64 // log-odds and outcomes by example; nil unless the outcome is binary
 	IsDependent    bool      // some patient has several examples
 	IsLeftOut      bool      // the model has learned from these examples, and each is scored as if left out
+	Events         *Events   // of a survival model
+}
+
+// Events counts one hospital's events up to a time, and those that a survival model expects. It never leaves the hospital.
+type Events struct {
+	Observed int     `json:"observed"`
+	Expected float64 `json:"expected"`
+	Until    float64 `json:"until"`
 }
 
 // Comparison describes the result beside [Own.Alone], for a binary outcome. It never leaves the hospital.
@@ -49,7 +57,7 @@ type Comparison struct {
 
 // Compare returns the figures of both models, for [Report.SetAlone].
 func Compare(joint, alone Scored) Own {
-	own := Own{Points: []Point{joint.Point}, Alone: maps.Clone(alone.Metrics)}
+	own := Own{Points: []Point{joint.Point}, Alone: maps.Clone(alone.Metrics), Events: joint.Events}
 	if alone.Scarcer < minOfEachLabel {
 		delete(own.Alone, "concordance")
 	}
@@ -131,7 +139,9 @@ func (r Report) Benefit() []string {
 		return r.compareErrors()
 	}
 	if r.Estimated == nil {
-		return r.describeComparison(c, "test patients")
+		return append(r.describeComparison(c, "test patients"),
+			fmt.Sprintf("The joint model expects %.1f events among the test patients of %s, where %d were observed.",
+				c.Expected, words.Name(r.Own[0].Hospital), c.Observed))
 	}
 
 	sentences := append(r.describeComparison(c, "patients"), fmt.Sprintf("The joint model expects %.1f events at %s, where %d were observed.",
@@ -150,8 +160,16 @@ const (
 	mayHaveHelped    = "Joining may have helped %s, but the gain is not certain."
 	mayNotHaveHelped = "Joining may not have helped %s: its own model is ahead here."
 	noDifference     = "Joining has made no clear difference to %s."
-	bothFigures      = "At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s."
 )
+
+// bothFigures compares the joint model's value of a metric at this hospital with that of the hospital's own model.
+func (r Report) bothFigures(label, joint, alone string) string {
+	if r.isBrief {
+		return fmt.Sprintf("Here the joint model has %s of %s, against %s alone.", label, joint, alone)
+	}
+	return fmt.Sprintf("At %s the joint model has %s of %s, and a model of %[1]s's patients alone has %[4]s.",
+		words.Name(r.Own[0].Hospital), label, joint, alone)
+}
 
 func (r Report) describeComparison(c *Comparison, patients string) []string {
 	own := r.Own[0]
@@ -159,12 +177,15 @@ func (r Report) describeComparison(c *Comparison, patients string) []string {
 	if _, hasAUC := own.Alone["auc"]; !hasAUC {
 		return []string{
 			fmt.Sprintf("%s has too few %s to tell whether joining has helped.", name, patients),
-			fmt.Sprintf(bothFigures, name, "a loss", Format(At(own.Points, r.Chosen).Metrics, "loss"), Format(own.Alone, "loss")),
+			r.bothFigures("a loss", Format(At(own.Points, r.Chosen).Metrics, "loss"), Format(own.Alone, "loss")),
 			"Lower is better. There is no AUC, since under five " + patients + " here have the event, or lack it.",
 		}
 	}
 
-	figures := fmt.Sprintf(bothFigures, name, "an AUC", formatValue(c.AUC), Format(own.Alone, "auc"))
+	figures := r.bothFigures("an AUC", formatValue(c.AUC), Format(own.Alone, "auc"))
+	if r.isBrief {
+		return []string{fmt.Sprintf(r.verdict(c), name), figures}
+	}
 	rounded := func(x float64) float64 { return math.Round(1000*x)/1000 + 0 } // the sum turns −0 into 0
 	gain := fmt.Sprintf("The gain is %.3f (95 %% interval %.3f to %.3f).", rounded(c.Difference), rounded(c.Interval[0]), rounded(c.Interval[1]))
 	if c.Dependent {
@@ -184,7 +205,7 @@ func (r Report) verdict(c *Comparison) string {
 	belowChance := max(0, 0.5-(c.AUC-c.Difference))
 
 	switch {
-	case math.Abs(c.Difference) < leastGain:
+	case math.Abs(c.Difference) < LeastGain:
 		return noDifference
 	case c.Interval[0]-belowChance >= least:
 		return "Joining has helped %s."
@@ -196,8 +217,8 @@ func (r Report) verdict(c *Comparison) string {
 	return mayNotHaveHelped
 }
 
-// leastRelativeGain is the smallest part by which two losses or squared errors must differ to matter.
-const leastRelativeGain = 0.02
+// LeastRelativeGain is the smallest part by which two losses or squared errors must differ to matter.
+const LeastRelativeGain = 0.02
 
 // compareErrors is Benefit for a number or several classes. It has no interval.
 func (r Report) compareErrors() []string {
@@ -219,12 +240,12 @@ func (r Report) compareErrors() []string {
 	}
 
 	verdict := noDifference
-	if ratio < 1-leastRelativeGain {
+	if ratio < 1-LeastRelativeGain {
 		verdict = mayHaveHelped
-	} else if ratio > 1+leastRelativeGain {
+	} else if ratio > 1+LeastRelativeGain {
 		verdict = mayNotHaveHelped
 	}
-	figures := fmt.Sprintf(bothFigures, name, label, Format(joint, metric), Format(own.Alone, metric))
+	figures := r.bothFigures(label, Format(joint, metric), Format(own.Alone, metric))
 	return []string{fmt.Sprintf(verdict, name), figures, "Lower is better."}
 }
 

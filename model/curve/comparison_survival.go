@@ -10,17 +10,22 @@ import (
 func (r Report) compareConcordances() []string {
 	own, name := r.Own[0], words.Name(r.Own[0].Hospital)
 	joint := At(own.Points, r.Chosen)
+	var events []string
+	if e := own.Events; e != nil {
+		events = append(events, fmt.Sprintf("Up to time %.6g, the joint model expects %.1f events at %s, where %d were observed.",
+			e.Until, e.Expected, name, e.Observed))
+	}
 	if _, isMeasured := own.Alone["concordance"]; !isMeasured {
-		return []string{name + " has too few events to tell whether joining has helped."}
+		return append([]string{name + " has too few events to tell whether joining has helped."}, events...)
 	}
 
 	// A hospital can always guess, so what its own model lacks of 0.5 is no gain.
 	verdict := noDifference
-	if together, alone := joint.Metrics["concordance"], own.Alone["concordance"]; together >= max(alone, 0.5)+leastGain {
+	if together, alone := joint.Metrics["concordance"], own.Alone["concordance"]; together >= max(alone, 0.5)+LeastGain {
 		verdict = mayHaveHelped
-	} else if together <= alone-leastGain {
+	} else if together <= alone-LeastGain {
 		verdict = mayNotHaveHelped
 	}
-	figures := fmt.Sprintf(bothFigures, name, "a concordance", Format(joint.Metrics, "concordance"), Format(own.Alone, "concordance"))
-	return []string{fmt.Sprintf(verdict, name), figures}
+	figures := r.bothFigures("a concordance", Format(joint.Metrics, "concordance"), Format(own.Alone, "concordance"))
+	return append([]string{fmt.Sprintf(verdict, name), figures}, events...)
 }

@@ -2,7 +2,9 @@ package curve
 
 import (
 	"encoding/json"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"testing"
 
@@ -153,6 +155,27 @@ func TestRisksThatMissAHospitalsEventsNeedRecalibration(t *testing.T) {
 		got := strings.Join(r.Benefit(), " ")
 		if !strings.Contains(got, c.want) || strings.Contains(got, "recalibrate") != (c.want != "") {
 			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func TestErrorsAndEventsAreComparedToo(t *testing.T) {
+	own := Own{Hospital: "north", Points: []Point{{Round: 3, Metrics: map[string]float64{"loss": 0.6, "mse": 40, "concordance": 0.7}}}}
+	if got := (Report{Chosen: 3, Own: []Own{own}}).Benefit(); got != nil {
+		t.Errorf("without a model of its own: %s", got)
+	}
+
+	own.Events = &Events{Observed: 31, Expected: 29.96, Until: 365}
+	for want, alone := range map[string]map[string]float64{
+		"may have helped North, but the gain is not certain. At North the joint model has a loss of 0.600": {"loss": 0.7},
+		"no clear difference to North. At North the joint model has a mean squared error of 40":            {"mse": 40.1},
+		"may not have helped North": {"mse": 30},
+		"Up to time 365, the joint model expects 30.0 events at North, where 31 were observed.": {"concordance": 0.6},
+	} {
+		own.Alone = alone
+		r := Report{Question: 1, Chosen: 3, Own: []Own{own}, Estimated: slices.Collect(maps.Keys(alone))}
+		if got := strings.Join(r.Benefit(), " "); !strings.Contains(got, want) {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -82,7 +82,7 @@ func (r Report) Omissions() (sentences []string) {
 			others = words.Add(others, a.Hospital)
 		}
 	}
-	if len(others) > 0 {
+	if len(others) > 0 && !r.isBrief { // which gives their rounds
 		sentences = append(sentences, listHospitals(others)+" missed a small part of this model's training.")
 	}
 	return append(sentences, r.testOmissions()...)

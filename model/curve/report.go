@@ -86,6 +86,7 @@ type Report struct {
 
 	belowAnswer bool // see BelowAnswer
 	onTerminal  bool // see forTerminal
+	isBrief     bool // see Brief
 }
 
 // End says how a training ended.
@@ -126,6 +127,8 @@ type Own struct {
 	Alone map[string]float64 `json:"alone,omitempty"`
 	// Comparison is set for a finished network of a binary outcome.
 	Comparison *Comparison `json:"comparison,omitempty"`
+	// Events is set for a finished private model of a survival time.
+	Events *Events `json:"events,omitempty"`
 }
 
 // MarshalJSON adds the report's Underserved and its Text, so that clients show it in the same words.

@@ -63,6 +63,21 @@ func (r Report) BelowAnswer(note string) Report {
 	return r
 }
 
+// Brief returns the lines of a short summary that the report of an nnet supplies: whether joining has helped, and then the absences and
+// cautions. note is as in [Report.BelowAnswer].
+func (r Report) Brief(note string) (benefit, cautions []string) {
+	r.isBrief = true
+	benefit, cautions = r.Benefit(), r.Omissions()
+
+	r = r.BelowAnswer(note).forTerminal()
+	r.ScoreGroups = 0 // the summary has no thresholds whose absence needs a reason
+	cautions = slices.Concat(r.attendance(), cautions, r.cautions())
+	for i, sentence := range cautions {
+		cautions[i] = words.Printable(sentence)
+	}
+	return benefit, cautions
+}
+
 // TextSince returns what Text adds to that of an earlier report of the same training: further columns of figures, and further cautions.
 func (r Report) TextSince(earlier Report) string {
 	var b strings.Builder

@@ -42,3 +42,17 @@ func TestIsWrapped(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyATrainedHiddenLayerMakesANeuralNetwork(t *testing.T) {
+	for options, want := range map[string]string{
+		"":                                "a regression",
+		", adaptive = TRUE, revision = 6": "a regression",
+		", hidden = 8":                    "a neural network",
+		", hidden = 8, adaptive = TRUE, revision = 3": "a neural network",
+		", hidden = 8, adaptive = TRUE, revision = 6": "a regression with selected curves and interactions",
+	} {
+		if call, _ := Read("nnet(ill ~ ." + options + ")"); call.Model() != want {
+			t.Errorf("with %q the model is %s, want %s", options, call.Model(), want)
+		}
+	}
+}

@@ -7,6 +7,7 @@ package nnetcall
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"consilium/model/analysis"
@@ -128,4 +129,22 @@ func (c Call) IsGenerated() bool {
 	isExact := c.Has("decay") && c.Option("missing") == "typical" && c.IsTrue("simplify") && c.Has("split")
 	isPrivate := c.IsTrue("adaptive") && c.Has("revision")
 	return (isExact || isPrivate) && rest.Text == "." && !c.Has("subset") && !c.IsWrapped()
+}
+
+// Two of the names that [Call.Model] returns.
+const (
+	Regression    = "a regression"
+	NeuralNetwork = "a neural network"
+)
+
+// Model names what the call trains, with its article. Only a hidden layer that is trained makes a neural network. From revision 4 on,
+// adaptive = TRUE selects its hidden units among fixed shapes, and trains only their output weights.
+func (c Call) Model() string {
+	switch revision, _ := strconv.ParseFloat(strings.TrimSuffix(c.Option("revision"), "L"), 64); {
+	case !c.Has("hidden"):
+		return Regression
+	case c.IsTrue("adaptive") && revision >= 4:
+		return "a regression with selected curves and interactions"
+	}
+	return NeuralNetwork
 }

@@ -42,8 +42,8 @@ func (a Asked) question(text string) string {
 		return a.fill("How many patients are still without {outcome} after some time?")
 	case a.Kind == "survfit":
 		return a.fill("How many patients are still without {outcome} after some time, for each " + each + " of {of}?")
-	case a.isRegression:
-		return a.fill("How well can a regression predict {outcome} from {of}?")
+	case a.regression != "":
+		return a.fill("How well can " + a.regression + " predict {outcome} from {of}?")
 	}
 	return a.fill(kind.Asks)
 }
@@ -61,8 +61,8 @@ func Title(text string, d *table.Dictionary) string {
 		return a.fill("Patients by {by}")
 	case a.Kind == "table1":
 		return "All patients"
-	case a.isRegression:
-		return a.fill("A regression that predicts {outcome}")
+	case a.regression != "":
+		return a.fill(words.Capital(a.regression) + " that predicts {outcome}")
 	}
 	return a.fill(kind.Title)
 }
@@ -85,7 +85,7 @@ type Asked struct {
 	subset  string // the condition for the patients of this question
 	HaveIt  bool   // By is something that patients have or do not have
 
-	isRegression bool // it is an nnet without a hidden layer
+	regression string // the name of the model, if it is an nnet that trains no hidden layer
 }
 
 // Read finds the parts of a question. Without a dictionary, or where the text is no question, there are none.
@@ -126,7 +126,9 @@ func Read(text string, d *table.Dictionary) (a Asked) {
 		a.Kind = "table1"
 	}
 	network, isNetwork := nnetcall.Read(text)
-	a.isRegression = isNetwork && !network.Has("hidden")
+	if isNetwork && network.Model() != nnetcall.NeuralNetwork {
+		a.regression = network.Model()
+	}
 
 	variables := func(side ...formula.Expr) (names []string) {
 		for _, part := range side {

@@ -35,6 +35,8 @@ type Page struct {
 	Trainings []learning.Report
 	// Preface is a section of the caller's, which follows the networks' summaries in a file of its own.
 	Preface template.HTML
+	// Verdict stands in place of the only network's figures in its summary. A rehearsal has better ones, in its Preface.
+	Verdict string
 }
 
 //go:embed results.html.tmpl
@@ -81,8 +83,8 @@ func (p Page) write(with *template.Template) ([]byte, error) {
 		s := newSection(a, p.Dictionary, sds)
 		s.ID = fmt.Sprintf("answer-%d", i+1)
 		view.Sections = append(view.Sections, s)
-		if summary := Summary(a); summary != nil {
-			view.Summaries = append(view.Summaries, append(summary, p.omissions(i+1)...))
+		if sentences := summary(a, cmp.Or(p.Verdict, Headline(a))); sentences != nil {
+			view.Summaries = append(view.Summaries, append(sentences, p.omissions(i+1)...))
 		}
 	}
 	view.Short = inShort(shown, p.Dictionary)

@@ -33,7 +33,7 @@ func (l Lead) networkText(a analysis.Answer, d *table.Dictionary) string {
 	var lines []string
 	switch {
 	case isHeadline:
-		lines = append(lines, cmp.Or(Headline(a), subject(a)+": "+figures+"."))
+		lines = append(lines, Headline(a))
 		a.Title = ""
 	case figures != "":
 		lines = append(lines, cmp.Or(a.Title, "Result")+": "+figures+".")

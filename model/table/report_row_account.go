@@ -38,6 +38,11 @@ var reasons = [...]string{
 	roleHidden:    "hidden",
 }
 
+// IsRoutine reports whether the account holds no surprise: every row below the names is one patient, and no column was guessed.
+func (a *Account) IsRoutine() bool {
+	return a.Used == a.Patients && !a.IsGuessed && !slices.ContainsFunc(a.Others, func(o OtherRows) bool { return o.Why != reasons[roleNames] })
+}
+
 // String returns the account as one sentence.
 func (a *Account) String() string {
 	used := words.Count(a.Patients, "patient")

@@ -13,10 +13,17 @@ import (
 type Reader struct {
 	Findings  []string // on some hospital's patients; they follow the figures of the first network
 	IsVerbose bool     // adds the call that --outcome has written, and the notes on method
+
+	IsBrief    bool // a study of a single network has only its short summary
+	HasFigures bool // the reader has better figures than the hospitals' own, so that summary leaves these out
 }
 
 // Text returns the results of a finished study for a terminal: its answers, who was missing, and how its trainings went.
 func Text(p report.Page, r Reader) string {
+	if r.IsBrief && len(p.Answers) == 1 && p.Answers[0].Network != nil {
+		return brief(p, r)
+	}
+
 	var b strings.Builder
 	for i, answer := range p.Answers {
 		lead := report.Lead{IsHeadline: true, HidesCall: !r.IsVerbose}
@@ -39,6 +46,24 @@ func Text(p report.Page, r Reader) string {
 		for _, answer := range p.Answers {
 			b.WriteString(methodText(answer))
 		}
+	}
+	return b.String()
+}
+
+// brief returns the short summary: how well the network predicts, whether joining has helped, and every warning.
+func brief(p report.Page, r Reader) string {
+	answer := p.Answers[0]
+	headline, remarks := report.Brief(answer, p.Dictionary)
+	benefit, cautions := trainingOf(p, 0).Brief(answer.NoteFacts.OnRun(answer.Note))
+
+	lead := slices.Concat([]string{headline}, r.Findings, benefit)
+	if r.HasFigures {
+		lead = r.Findings
+	}
+
+	var b strings.Builder
+	for _, line := range slices.Concat(lead, unreportedAttendance(p).Sentences(), cautions, remarks) {
+		b.WriteString(line + "\n")
 	}
 	return b.String()
 }

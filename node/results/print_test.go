@@ -7,6 +7,7 @@ import (
 	"consilium/model/analysis"
 	"consilium/model/analysis/result"
 	"consilium/model/curve"
+	"consilium/model/privacy"
 	"consilium/model/report"
 )
 
@@ -59,5 +60,28 @@ func TestFindingsAndOmissionsFollowTheFiguresOfTheirNetwork(t *testing.T) {
 	second := "Result: AUC 0.80.\nOak missed much of this model's training, so it may serve that hospital's patients worse.\nnnet(ill ~ age)\n"
 	if !strings.HasPrefix(text, first) || !strings.Contains(text, second) {
 		t.Errorf("want\n%sand\n%sin\n%s", first, second, text)
+	}
+}
+
+func TestTheShortSummaryKeepsEveryWarningAndAbsence(t *testing.T) {
+	answer, training := networkAnswer(), secondNetwork()
+	answer.Note = "Inputs: age. " + answer.Note
+	answer.NoteFacts.Details = []string{"Inputs: age."}
+	answer.Privacy = &privacy.Guarantee{Epsilon: 3, Delta: 1e-5}
+	training.Question = 1
+	page := report.Page{Answers: []analysis.Answer{answer}, Trainings: []curve.Report{training}}
+
+	const figures = "A regression predicts ill: AUC 0.80.\n"
+	const rest = `Glucose differs.
+Oak was in 4 of 8 rounds, and missing in rounds 2 to 5.
+Oak missed much of this model's training, so it may serve that hospital's patients worse.
+It was not judged.
+It is flawed.
+Noise protects each patient (epsilon = 3, delta = 1e-05).
+`
+	for hasFigures, want := range map[bool]string{false: figures + rest, true: rest} {
+		if got := Text(page, Reader{Findings: []string{"Glucose differs."}, IsBrief: true, HasFigures: hasFigures}); got != want {
+			t.Errorf("got\n%swant\n%s", got, want)
+		}
 	}
 }

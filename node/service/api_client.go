@@ -66,7 +66,7 @@ func (c *Client) Files(ctx context.Context, name string) (files map[string][]byt
 // Results calls Service.Results.
 func (c *Client) Results(ctx context.Context, name string, view ResultsView) (results *Results, err error) {
 	query := url.Values{}
-	for key, isSet := range map[string]bool{"exact": view.IsExact, "local": view.IsLocal, "verbose": view.IsVerbose} {
+	for key, isSet := range map[string]bool{"exact": view.IsExact, "local": view.IsLocal, "verbose": view.IsVerbose, "compared": view.HasFigures} {
 		if isSet {
 			query.Set(key, "")
 		}

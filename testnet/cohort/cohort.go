@@ -24,6 +24,7 @@ type Cohort struct {
 	Dictionary *table.Dictionary
 	Drafted    string   // what the dictionary says, if it was drafted from the tables
 	Notes      []string // how the tables were read, and what could not be used
+	Routine    []string // those of the notes that only --verbose prints
 	Names      []string
 	Tables     []*table.Table
 

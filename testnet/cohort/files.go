@@ -141,7 +141,7 @@ func Read(ctx context.Context, dictionary string, files []string, about Asked) (
 		return nil, &input.Error{Cause: err}
 	}
 
-	c.Notes = DescribeReading(reports, c.Tables, about, dictionary == "")
+	c.Notes, c.Routine = DescribeReading(reports, c.Tables, about, dictionary == "")
 	if dictionary == "" && namesColumn(about.Split) {
 		c.DropSite(about.Split, about.Variables)
 	}
@@ -254,13 +254,17 @@ func readUndecided(ctx context.Context, dictionary string, files []string, asked
 	return c, left, reports, nil
 }
 
-// DescribeReading says how the tables were read. It gives each note once, with all hospitals to which it applies.
-func DescribeReading(reports []*table.Report, tables []*table.Table, asked Asked, isDrafted bool) (lines []string) {
+// DescribeReading says how the tables were read. It gives each note once, with all hospitals to which it applies. routine has
+// those of the lines that only count rows.
+func DescribeReading(reports []*table.Report, tables []*table.Table, asked Asked, isDrafted bool) (lines, routine []string) {
 	of := map[string][]string{}
+	isRoutine := map[string]bool{}
 	for _, r := range reports {
 		account := []string{r.Account.String()}
 		if r.Folder != nil {
 			account = append([]string{r.Folder.Reading()}, r.Folder.Lines()...)
+		} else {
+			isRoutine[account[0]] = r.Account.IsRoutine()
 		}
 		for _, note := range slices.Concat(account, r.Notes(asked.Variables)) {
 			if of[note] == nil {
@@ -272,11 +276,14 @@ func DescribeReading(reports []*table.Report, tables []*table.Table, asked Asked
 
 	for i, note := range lines {
 		lines[i] = strings.Join(of[note], ", ") + ": " + note
+		if isRoutine[note] {
+			routine = append(routine, lines[i])
+		}
 	}
 	if warnings := outcome.Warnings(asked.draftOptions().Outcomes, tables, isDrafted); warnings != nil {
 		lines = append(lines, strings.Join(warnings, " "))
 	}
-	return lines
+	return lines, routine
 }
 
 // checkAsked refuses a name that means several columns of a draft, or a column that is no variable. The error gives the reason.

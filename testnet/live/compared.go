@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"sync/atomic"
 	"time"
 
 	"consilium/model/curve"
@@ -20,6 +19,7 @@ import (
 	"consilium/protocol"
 	"consilium/testnet/comparison"
 	"consilium/testnet/reference"
+	"consilium/testnet/standing"
 )
 
 // This file reads all homes' tables, as no node can, and compares a study's network with each hospital's own.
@@ -33,8 +33,7 @@ type compared struct {
 	study  comparison.Study // without a network if there is none to compare
 	curves *ownCurves       // nil if it has none
 
-	isTableBegun bool
-	table        atomic.Pointer[comparison.Table]
+	questions int // of the study
 }
 
 // readNetwork makes p.compared that of a study, and reports whether that has a network to compare. Without one the page shows the joint
@@ -83,7 +82,9 @@ func (p *poller) readStudy(ctx context.Context, c *compared, files map[string][]
 	for _, m := range p.federation.Members() {
 		homes = append(homes, m.Home)
 	}
-	c.study, err = readHomes(ctx, members, homes, s, question)
+	if c.study, err = readHomes(ctx, members, homes, s, question); err == nil {
+		c.questions = len(s.Questions())
+	}
 	return err
 }
 
@@ -128,27 +129,33 @@ func (c *compared) addCurves(joint *curve.Report) {
 	joint.Own = c.curves.curves(*joint)
 }
 
-// tableOf returns the table of each hospital alone and all together, given a home that holds the results. Its trainings can outlast many
-// polls, so it is nil until they have ended. It stays nil for a study of several questions.
-func (p *poller) tableOf(ctx context.Context, home string) *comparison.Table {
-	c := p.compared
-	if c.isTableBegun || p.result.questions != 1 || !c.study.Suits() {
-		return c.table.Load()
+// tableOf returns the table of each hospital alone and all together, given a member that holds the results. It returns nil unless the study
+// is a single network that can be compared so.
+func (p *poller) tableOf(ctx context.Context, member *standing.Resident, l *service.Listed) (*comparison.Table, error) {
+	if !l.Trains {
+		return nil, nil
+	}
+	asking, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	files, err := member.Client().Files(asking, l.Hash)
+	c := &compared{hash: l.Hash}
+	if err != nil || p.readStudy(ctx, c, files, 1) != nil || c.questions != 1 || !c.study.Suits() {
+		return nil, cmp.Or(err, ctx.Err())
 	}
 
 	s := c.study
-	state, err := service.FinalState(node.StudyDir(home, c.folder))
-	if state == nil || err != nil || s.State.UnmarshalBinary(state) != nil { // the next poll may ask another home
-		return nil
+	state, err := service.FinalState(node.StudyDir(member.Home, c.folder))
+	if state == nil || err != nil || s.State.UnmarshalBinary(state) != nil {
+		return nil, nil
+	}
+	joint := s.Joint()
+	if joint.Tested == 0 {
+		return nil, nil
 	}
 
-	c.isTableBegun = true
-	p.background.Go(func() {
-		if joint := s.Joint(); joint.Tested > 0 {
-			if baselines, err := reference.CompareNetwork(ctx, s.Network, s.Tables); err == nil {
-				c.table.Store(new(s.Table(joint, baselines)))
-			}
-		}
-	})
-	return nil
+	baselines, err := reference.CompareNetwork(ctx, s.Network, s.Tables)
+	if err != nil {
+		return nil, err
+	}
+	return s.Table(joint, baselines), nil
 }

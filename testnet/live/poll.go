@@ -6,12 +6,12 @@ import (
 	"reflect"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"consilium/model/curve"
 	"consilium/node/service"
 	"consilium/node/study/proposal"
-	"consilium/testnet/comparison"
 	"consilium/testnet/standing"
 )
 
@@ -27,8 +27,6 @@ type overview struct {
 	study    *service.Listed // nil without studies
 	training *curve.Report   // its Own has each hospital alone; nil before the first round, and while nobody watches
 	result   *result         // nil until a node holds the results
-
-	table *comparison.Table // of each hospital alone and all together; nil until it has been computed for that result
 }
 
 // isPast reports whether the study of that name is known to have ended, or another one matters now.
@@ -43,7 +41,9 @@ type poller struct {
 	isWatched  func() bool // whether a browser has the page open
 
 	compared *compared // nil before the first training
-	result   *result   // the latest that was fetched
+
+	result     atomic.Pointer[result] // the latest that was fetched
+	isFetching atomic.Bool
 
 	background sync.WaitGroup
 }
@@ -77,7 +77,7 @@ func (p *poller) poll(running context.Context) (o overview, err error) {
 		return o, err
 	}
 	o.study = new(slices.MaxFunc(all, byRelevance))
-	o.result = p.resultOf(ctx, member, o.study)
+	o.result = p.resultOf(running, member, o.study)
 	if !o.study.Trains || !p.isWatched() {
 		return o, nil
 	}
@@ -92,28 +92,31 @@ func (p *poller) poll(running context.Context) (o overview, err error) {
 	}
 
 	p.compared.addCurves(o.training)
-	if o.result != nil {
-		o.table = p.tableOf(running, member.Home)
-	}
 	return o, nil
 }
 
-// resultOf returns the result of a study, which it fetches once, or nil if there is none yet.
+// resultOf returns the result of a study, or nil if there is none yet. It is fetched once, in the background, because the trainings of its
+// table can outlast many polls.
 func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study *service.Listed) *result {
-	if p.result != nil && p.result.study == study.Hash {
-		return p.result
+	isIdle := !p.isFetching.Load()
+	if r := p.result.Load(); r != nil && r.study == study.Hash {
+		return r
 	}
-	if study.State != proposal.Finished || study.Results == "" {
+	if !isIdle || study.State != proposal.Finished || study.Results == "" {
 		return nil
 	}
 
-	p.result, _ = fetchResult(ctx, member, study) // the next poll tries again
-	if p.result != nil {
-		for _, warning := range standing.WarningsOn(p.federation, study.Name) {
-			p.result.Text += "\n\nWarning: " + warning
+	p.isFetching.Store(true)
+	p.background.Go(func() { // after a failure, the next poll tries again
+		defer p.isFetching.Store(false)
+		if r, err := p.fetchResult(ctx, member, study); err == nil {
+			for _, warning := range standing.WarningsOn(p.federation, study.Name) {
+				r.Text += "\nWarning: " + warning
+			}
+			p.result.Store(r)
 		}
-	}
-	return p.result
+	})
+	return nil
 }
 
 // byRelevance ranks a running study above an open one, and that above a closed one. Among equals the latest comes first.
@@ -159,7 +162,6 @@ func (s *state) setOverview(o overview) {
 			s.announce(now.Name, o.result)
 		}
 		s.overview = o
-		s.table = cmp.Or(o.table, s.table)
 		if before == nil || now == nil || before.Hash != now.Hash {
 			s.pause = nil
 			return

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"consilium/internal/base/words"
-	"consilium/model/curve"
 	"consilium/node/results"
 	"consilium/node/service"
+	"consilium/testnet/comparison"
 	"consilium/testnet/standing"
 )
 
@@ -21,7 +21,8 @@ type result struct {
 	Commands []string // that predict, one for each model
 	Another  string   // the command that tries another model on the same hospitals
 
-	gain               string // of the hospital that was asked, for the terminal
+	Comparison *comparison.Table // of each hospital alone and all together, or nil; Text then has no figures
+
 	study              string // its hash
 	questions, refused int
 }
@@ -33,8 +34,15 @@ type answer struct {
 }
 
 // fetchResult asks a node that holds the results of a study.
-func fetchResult(ctx context.Context, node *standing.Resident, study *service.Listed) (*result, error) {
-	found, err := node.Client().Results(ctx, study.Hash, service.ResultsView{})
+func (p *poller) fetchResult(ctx context.Context, node *standing.Resident, study *service.Listed) (*result, error) {
+	table, err := p.tableOf(ctx, node, study)
+	if err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+	defer cancel()
+	found, err := node.Client().Results(ctx, study.Hash, service.ResultsView{HasFigures: table != nil})
 	if err != nil {
 		return nil, err
 	}
@@ -45,19 +53,10 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 
 	folder := filepath.Base(study.Results)
 	predict := fmt.Sprintf("hospital-node predict new.csv --home %s --study %s", words.Shell(node.Home), words.Shell(folder))
-	r := &result{study: study.Hash, Name: study.Called(), Text: found.Text}
+	r := &result{study: study.Hash, Name: study.Called(), Text: found.Text, Comparison: table}
 	r.Another = fmt.Sprintf("hospital-node study propose --home %s --outcome COLUMN", words.Shell(node.Home))
 	r.addAnswers(answers, predict)
 
-	if study.Trains {
-		reports, err := node.Client().Training(ctx, study.Hash, 0)
-		if err != nil {
-			return nil, err
-		}
-		if len(reports) == 1 {
-			r.gain = describeGain(reports[0])
-		}
-	}
 	folder = results.Folder(node.Home, folder)
 	if advice := results.UsedInPython(folder); advice != "" {
 		r.Text = strings.TrimSpace(r.Text) + "\n\n" + advice
@@ -65,12 +64,9 @@ func fetchResult(ctx context.Context, node *standing.Resident, study *service.Li
 		r.Commands = []string{predict}
 	}
 
-	r.Text = strings.TrimSpace(strings.TrimSpace(r.Text) + "\n\nThe results are in " + folder + ".")
+	r.Text = strings.TrimSpace(strings.TrimSpace(r.Text) + "\n" + results.Locate(folder))
 	return r, nil
 }
-
-// describeGain compares a network with the one that the reporting hospital has trained alone. It returns "" if there is none.
-func describeGain(r curve.Report) string { return strings.Join(r.Benefit(), " ") }
 
 // addAnswers counts the refusals, and completes the command that predicts for each model.
 func (r *result) addAnswers(answers []answer, predict string) {
@@ -102,17 +98,16 @@ func (r *result) ending() (predicate, tone string) {
 
 // announce logs the end of a study. The page has a card for the result, so only the terminal gets it here.
 func (s *state) announce(name string, r *result) {
-	s.printed, s.table = r, nil
+	s.printed = r
 	if s.announced != r.study { // a resumed testnet has logged it before
 		s.announced = r.study
 		predicate, tone := r.ending()
 		s.note(tone, "The study %s %s", name, predicate)
 	}
 
-	text := "Its result:\n\n" + strings.TrimSpace(r.Text+"\n\n"+r.gain) + "\n"
-	if r.Commands != nil {
-		text += "\nTo predict for the patients in new.csv:\n\n  " + strings.Join(r.Commands, "\n  ") + "\n"
+	text := r.Text
+	if r.Comparison != nil {
+		text = r.Comparison.Text(false) + text
 	}
-	text += "\nTo try another model, propose it with any flags of a study, and approve it on each other hospital's page:\n\n  " + r.Another + "\n"
-	s.tell(text)
+	s.tell(strings.Join(append([]string{"\n" + text}, r.Commands...), "\n  "))
 }

@@ -11,7 +11,6 @@ import (
 	"consilium/node/health"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/comparison"
 	"consilium/testnet/rig"
 	"consilium/testnet/standing"
 )
@@ -40,10 +39,9 @@ type state struct {
 	lastPost int
 
 	overview  overview
-	announced string            // the hash of the latest study whose result is in the log
-	printed   *result           // the latest that the terminal has got
-	table     *comparison.Table // for printed; nil until it has been computed
-	pause     *health.Pause     // the one in the log, until it ends
+	announced string        // the hash of the latest study whose result is in the log
+	printed   *result       // the latest that the terminal has got
+	pause     *health.Pause // the one in the log, until it ends
 	log       []entry
 }
 

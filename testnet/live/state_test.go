@@ -246,9 +246,9 @@ func TestAResultAndItsTableOutlastTheNextProposal(t *testing.T) {
 	s := newScript("north", "south", "east", "west")
 	s.begin(3, three...)
 	s.setOverview(overview{
-		study:  &service.Listed{Name: "heart", State: proposal.Finished},
-		result: &result{Name: "heart", Text: "An AUC of 0.9."},
-		table:  &comparison.Table{Rows: [][]string{{"", "AUC"}, {"all together", "0.912"}}},
+		study: &service.Listed{Name: "heart", State: proposal.Finished},
+		result: &result{Name: "heart", Text: "An AUC of 0.9.",
+			Comparison: &comparison.Table{Rows: [][]string{{"", "AUC"}, {"all together", "0.912"}}}},
 	})
 	expectAll(t, s.render(t, ""), "An AUC of 0.9.", "<td>0.912</td>")
 

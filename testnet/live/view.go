@@ -14,7 +14,6 @@ import (
 	"consilium/node/study/proposal"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
-	"consilium/testnet/comparison"
 	"consilium/testnet/standing"
 )
 
@@ -77,7 +76,6 @@ type view struct {
 	Training    *trainingView
 	Result      *result // the latest
 	IsEarlier   bool    // another study has followed that of Result
-	Comparison  *comparison.Table
 	HasEnded    bool
 	Log         []entry
 }
@@ -104,18 +102,17 @@ func (s *state) view(chosen selection, c controls) (view, error) {
 	selected := cmp.Or(s.find(chosen.hospital), s.hospitals[len(s.hospitals)-1])
 
 	v := view{
-		Version:    c.version,
-		Dense:      len(s.hospitals) > maxRoomy,
-		Facts:      s.facts(),
-		TestKey:    s.testKey,
-		CanStep:    c.waiting && c.pace == standing.Stepwise,
-		Hospital:   s.hospitalView(selected, c),
-		Idle:       s.idleText(),
-		Result:     s.printed,
-		IsEarlier:  s.overview.result == nil,
-		Comparison: s.table,
-		HasEnded:   s.hasEnded(),
-		Log:        slices.Clone(s.log),
+		Version:   c.version,
+		Dense:     len(s.hospitals) > maxRoomy,
+		Facts:     s.facts(),
+		TestKey:   s.testKey,
+		CanStep:   c.waiting && c.pace == standing.Stepwise,
+		Hospital:  s.hospitalView(selected, c),
+		Idle:      s.idleText(),
+		Result:    s.printed,
+		IsEarlier: s.overview.result == nil,
+		HasEnded:  s.hasEnded(),
+		Log:       slices.Clone(s.log),
 	}
 	v.Headline, v.Tone = s.headline()
 	for _, pace := range standing.Paces {

@@ -19,6 +19,8 @@ type Demo struct {
 	// EndsWithModel is for a single network. The report's text then ends with its figures, beside those of each hospital alone, and
 	// with what the sums reveal.
 	EndsWithModel bool
+	// IsVerbose adds the hospitals' names to the first lines of such a demo, and the count of each table's rows to any.
+	IsVerbose bool
 	// Reseeded is the command that trains that network from other initial weights, or "" if it has only one optimum.
 	Reseeded string
 

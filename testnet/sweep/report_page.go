@@ -45,12 +45,9 @@ func describeSubject(s *study.Study) string {
 	var sentences []string
 	for _, q := range s.Questions() {
 		call, isNetwork := nnetcall.Read(q.Text)
-		model := "a regression"
-		if call.Has("hidden") {
-			model = "a neural network"
-		}
 		if isNetwork {
-			sentences = append(sentences, fmt.Sprintf("The hospitals train %s to predict %s. The first run's call is `%s`.", model, call.Outcome, q.Text))
+			sentences = append(sentences, fmt.Sprintf("The hospitals train %s to predict %s. The first run's call is `%s`.",
+				call.Model(), call.Outcome, q.Text))
 		} else {
 			sentences = append(sentences, fmt.Sprintf("The hospitals ask `%s`.", q.Text))
 		}

@@ -3,6 +3,8 @@ package cli
 import (
 	"fmt"
 	"log/slog"
+
+	"consilium/internal/base/progress"
 )
 
 // Commands write for people only through these methods, which apply --json, --quiet and --verbose. Results go to standard output, and
@@ -64,6 +66,15 @@ func (a *App) Statusf(format string, args ...any) {
 	} else {
 		a.Progressf(format, args...)
 	}
+}
+
+// Printer returns a printer for the progress of rounds or runs.
+func (a *App) Printer() *progress.Printer {
+	p := &progress.Printer{Tell: a.Progressf, IsVerbose: a.Verbose}
+	if a.Live() {
+		p.Status = a.Screen().Status
+	}
+	return p
 }
 
 // Live reports whether progress is shown in one line that is updated in place.

@@ -1,7 +1,6 @@
 package studycmd
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -51,9 +50,9 @@ func newStudyResults(a *cli.App) *cobra.Command {
 		Short: "Print the answers of a finished study",
 		Long: "Prints the answers with counts below 5 suppressed; --json adds each answer's model. The same results\n" +
 			"are files in the home's results folder.\n\n" +
-			"For a training it prints the chosen round, the joint and local metrics, and who was absent. It does\n" +
-			"so for a running or stopped training, too, but then exits with an error. A network of a binary\n" +
-			"outcome is compared with one of this hospital alone. --verbose adds the call that --outcome wrote.",
+			"For a model it says how well it predicts, whether joining has helped this hospital, and who was\n" +
+			"absent. --verbose adds its call, all metrics, thresholds and equation. A running or stopped training\n" +
+			"is described too, but the command then exits with an error.",
 		Example: "  hospital-node study results readmission-30d --home bern",
 		Args:    cli.OneArg("the study: its name, or the beginning of its hash"),
 		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
@@ -99,7 +98,12 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		// An ssh user sees nothing that depends on this hospital's patients.
 		*study = study.Outside()
 	}
+	return printResults(ctx, a, f.Home, study, exact)
+}
 
+// printResults prints the summary with which both `study results` and `study watch` end.
+func printResults(ctx context.Context, a *cli.App, home string, study *service.Listed, exact bool) (_ *resultsReport, err error) {
+	client := service.NewClient(home)
 	r := &resultsReport{Study: study.Name, Hash: study.Hash, Answers: json.RawMessage("[]")}
 	if study.Trains {
 		if r.Training, err = awaitTraining(ctx, a, client, study); err != nil {
@@ -120,9 +124,8 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 	}
 	r.Results = *found
 
-	folder := filepath.Base(cmp.Or(study.Results, study.Name))
 	if !a.Remote {
-		if err := r.readLocal(filepath.Join(f.Home, "results", folder)); err != nil {
+		if err := r.readLocal(resultsIn(home, study)); err != nil {
 			return nil, err
 		}
 	}
@@ -140,16 +143,13 @@ func studyResults(ctx context.Context, a *cli.App, f *Flags, name string, exact 
 		a.Printf("\nOnly for this hospital:\n%s\n", strings.Join(remarks, "\n"))
 	}
 
-	if r.Training != nil {
-		a.Printf("\nThe model and its reports are in results/%s of the home.\n", folder)
-		if len(answers) > 0 && !a.Verbose && !a.Remote {
-			a.Printf("Its index.html and --verbose add notes on the method.\n")
-		}
-		if len(answers) <= 1 && len(r.Training) == 1 && !a.Remote {
-			adviseOnModel(a, f.Home, results.Folder(f.Home, folder), study.Hash)
-		}
-	} else if len(answers) == 0 {
-		a.Printf("%s asks no questions: its results are the files in results/%s of the home.\n", study.Name, folder)
+	if a.Remote { // who learns no path of this machine
+		a.Printf("The files of the results are in the home.\n")
+		return r, nil
+	}
+	a.Printf("%s\n", results.Locate(resultsIn(home, study)))
+	if len(answers) <= 1 && len(r.Training) == 1 {
+		adviseOnModel(a, home, resultsIn(home, study), study.Hash)
 	}
 	return r, nil
 }
@@ -184,7 +184,7 @@ func adviseOnModel(a *cli.App, home, folder, hash string) {
 	if advice := results.UsedInPython(folder); advice != "" {
 		a.Printf("%s\n", advice)
 	} else if hasModel(folder) {
-		a.Printf("To predict for the patients in new.csv:\n  hospital-node predict new.csv --home %s --study %.12s\n", words.Shell(home), hash)
+		a.Printf("  hospital-node predict new.csv --home %s --study %.12s\n", words.Shell(home), hash)
 	}
 }
 

@@ -95,7 +95,6 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 			Long:  long,
 			Args:  cli.OneArg("the study: its name, or the beginning of its hash"),
 			RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
-				f.timed = cmd.Flags().Changed("timeout")
 				return run(cmd.Context(), a, f, append(args, "")[0])
 			}),
 		}
@@ -127,9 +126,6 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 			_ = c.Flags().SetAnnotation("merged", cli.TypedOnlyAnnotation, []string{}) // it exists
 			c.Flags().StringArrayVar(&f.Answers, cli.AnswerFlag, nil, AnswerUsage)
 			_ = c.Flags().SetAnnotation(cli.AnswerFlag, cli.TypedOnlyAnnotation, []string{})
-		case "watch":
-			c.Flags().DurationVar(&f.timeout, "timeout", 0,
-				"stop watching after this time, such as 20s, with exit code 3; the study continues")
 		}
 		return c
 	}
@@ -150,9 +146,7 @@ func New(a *cli.App, propose *cobra.Command) *cobra.Command {
 			"This hospital sends nothing further. The others continue if they can, but a study that this hospital\n"+
 				"proposed ends everywhere. After a restore, the command also works before the node is started.",
 			refuseStudy),
-		one("watch", "Follow a study until it has ended",
-			"Prints a line for each round, with its contributors and, for a training, the joint and local\n"+
-				"metrics.", watchStudy))
+		newStudyWatch(a))
 	cli.ListFirst(cmd, propose)
 	cmd.Long = "A running node (`hospital-node run --home DIR`) takes part in the studies that its hospital has\n" +
 		"approved. A study starts automatically when enough hospitals have approved it and are connected. A\n" +

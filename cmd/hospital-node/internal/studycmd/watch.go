@@ -10,7 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/progress"
 	"consilium/internal/base/words"
 	"consilium/model/curve"
 	"consilium/node/health"
@@ -31,15 +34,52 @@ const (
 	maxWatchedMetrics = 4
 )
 
-// watchStudy prints a line for each round until the study has ended. Others may have finished before this hospital has written its
-// results.
+func newStudyWatch(a *cli.App) *cobra.Command {
+	f := &Flags{}
+	cmd := &cobra.Command{
+		Use:   "watch [NAME]",
+		Short: "Follow a study until it has ended",
+		Long: "Shows the progress and who drops out, and ends as `study results` does. --verbose prints every round,\n" +
+			"with its joint and local metrics. The only open study needs no NAME.",
+		Args: func(cmd *cobra.Command, args []string) error { return cli.NoArgs(cmd, args[min(1, len(args)):]) },
+		RunE: a.Reports(func(cmd *cobra.Command, args []string) (any, error) {
+			f.timed = cmd.Flags().Changed("timeout")
+			if len(args) == 1 {
+				return watchStudy(cmd.Context(), a, f, args[0])
+			}
+
+			all, err := service.NewClient(f.Home).List(cmd.Context())
+			if err != nil {
+				return nil, err
+			}
+			hash, err := findOnlyOpen(all)
+			if err != nil {
+				return nil, err
+			}
+			return watchStudy(cmd.Context(), a, f, hash)
+		}),
+	}
+	cli.HomeFlag(cmd, &f.Home)
+	cmd.Flags().DurationVar(&f.timeout, "timeout", 0, "stop watching after this time, such as 20s, with exit code 3; the study continues")
+	return cmd
+}
+
+// findOnlyOpen returns the hash of the only open study. A federation's only study counts as well, since it may end before the command is typed.
+func findOnlyOpen(all []service.Listed) (string, error) {
+	if len(all) > 1 {
+		all = slices.DeleteFunc(all, func(l service.Listed) bool { return l.State.Closed() })
+	}
+	if len(all) != 1 {
+		return "", cli.BadInput(fmt.Errorf("name the study, since %d are open; `hospital-node study list` shows all", len(all)))
+	}
+	return all[0].Hash, nil
+}
+
+// watchStudy prints the progress of a study until it has ended. Others may have finished before this hospital has written its results.
 func watchStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report, error) {
 	client := service.NewClient(f.Home)
 	enough := f.deadline()
-	w := &watcher{tell: a.Progressf, mayLag: true}
-	if a.Live() {
-		w.status = a.Statusf
-	}
+	w := &watcher{Printer: a.Printer(), mayLag: true}
 
 	waits := 20 // polls for results that have yet to arrive from other hospitals
 	for seen := false; ; seen = true {
@@ -64,6 +104,7 @@ func watchStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report
 				waits--
 			}
 		}
+		hasResults := shown.Results != ""
 		if a.Remote {
 			*shown = shown.Outside()
 		}
@@ -79,17 +120,17 @@ func watchStudy(ctx context.Context, a *cli.App, f *Flags, name string) (*Report
 		}
 		w.show(shown, trainings, time.Now())
 		if ended {
-			a.Screen().Clear()
-			err := printEnd(ctx, a, f.Home, shown)
-			printScriptFiles(a, f.Home, shown)
-			return &Report{Listed: *shown}, err
+			w.End()
+			return &Report{Listed: *shown}, printEnd(ctx, a, f.Home, shown, hasResults)
 		}
 
 		select {
 		case <-ctx.Done():
+			w.End()
 			return nil, errors.New("stopped watching; the study goes on")
 		case <-enough:
 			if !shown.State.Closed() {
+				w.End()
 				return &Report{Listed: *shown}, &watchTimeoutError{shown.Now}
 			}
 			waits = 0
@@ -149,42 +190,33 @@ func readTraining(ctx context.Context, a *cli.App, client *service.Client, name 
 	return reports, err
 }
 
-// printEnd prints how a study has ended, and returns an error unless it has finished.
-func printEnd(ctx context.Context, a *cli.App, home string, l *service.Listed) error {
+// printEnd prints the results of a study, or how it has ended without them. It returns an error unless the study has finished.
+func printEnd(ctx context.Context, a *cli.App, home string, l *service.Listed, hasResults bool) error {
 	a.Printf("%s: %s\n", l.Name, l.Now)
+	failure := unfinishedError(l)
+	if failure == nil && hasResults && !a.JSON { // whose document is only the listing
+		_, err := printResults(ctx, a, home, l, false)
+		return err
+	}
+
 	if l.Trains {
 		reports, err := awaitTraining(ctx, a, service.NewClient(home), l)
 		if err != nil {
 			return err
 		}
-		if len(reports) > 0 {
-			a.Printf("%s\n", curve.Texts(reports))
-			PrintDetails(a, reports)
-		}
+		a.Printf("%s", curve.Texts(reports))
+		PrintDetails(a, reports)
 	}
-
 	printWaits(a, l)
-
-	err := unfinishedError(l)
-	if l.Results != "" && (err == nil || l.StoppedAfter > 0) {
+	if l.Results != "" && l.StoppedAfter > 0 {
 		a.Printf("The results are in %s.\n", resultsIn(home, l))
 	}
-	return err
+	return failure
 }
 
 // resultsIn returns the folder of a study's results as this command reaches it. The node's own path may begin in another working folder.
 func resultsIn(home string, l *service.Listed) string {
 	return results.Folder(home, filepath.Base(l.Results))
-}
-
-// printScriptFiles says on standard error where a script's last run leaves its files. That run begins only when the study has finished.
-func printScriptFiles(a *cli.App, home string, l *service.Listed) {
-	if a.Remote || l.Results == "" {
-		return
-	}
-	if text := results.ScriptFiles(home, resultsIn(home, l)); text != "" {
-		a.Progressf("%s", strings.TrimSuffix(text, "\n"))
-	}
 }
 
 // printWaits names the stragglers of a study on standard error. Standard output has what hospitals may compare with each other.
@@ -196,9 +228,7 @@ func printWaits(a *cli.App, l *service.Listed) {
 
 // watcher decides which lines a person sees while a study runs.
 type watcher struct {
-	tell func(format string, args ...any)
-	// status, if set, gets the rounds and shows only the latest. tell then gets the changes in who takes part.
-	status  func(format string, args ...any)
+	*progress.Printer
 	missing []string // from the latest round that was shown
 	metrics []string // of the latest evaluation that was shown
 
@@ -212,26 +242,19 @@ type watcher struct {
 
 	following bool // a training, from its round next on
 	next      int
-	pace      []roundMark // the latest rounds of the training that were seen to end
-	mayLag    bool        // the node has seen no sum since its start, and may be about to skip the rounds that it has missed
-}
-
-// roundMark is a number of finished rounds, and when it was first seen.
-type roundMark struct {
-	rounds int
-	at     time.Time
+	mayLag    bool // the node has seen no sum since its start, and may be about to skip the rounds that it has missed
 }
 
 // show prints what is new. Of several networks it follows the one that has come furthest.
 func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Time) {
 	if l.Paused == nil && w.paused && !l.State.Closed() {
-		w.tell("%s: It goes on.", l.Name)
-		w.pace = nil // the pause says nothing about the time left
+		w.Tell("%s: It goes on.", l.Name)
+		w.ForgetPace() // the pause says nothing about the time left
 		w.since = now
 	}
 	w.paused = l.Paused != nil
 	if w.mayLag {
-		w.pace = nil
+		w.ForgetPace()
 		w.mayLag = l.Included == nil
 	}
 
@@ -272,13 +295,11 @@ func (w *watcher) show(l *service.Listed, trainings []curve.Report, now time.Tim
 
 	switch {
 	case sentence == w.said:
-	case w.status != nil && inRound && !l.Trains:
-		w.status("%s: %s", l.Name, sentence)
+	case inRound && !l.Trains && !slow:
+		w.Show(now, l.Name+": "+sentence)
 	default:
-		w.tell("%s: %s", l.Name, sentence)
-		if w.paused && w.status != nil { // replaces the line of the last round, with its time left
-			w.status("paused")
-		}
+		w.End() // the bar's time left is no longer true
+		w.Tell("%s: %s", l.Name, sentence)
 	}
 	w.said = sentence
 }
@@ -291,13 +312,13 @@ func (w *watcher) showLag(l *service.Listed) {
 	for _, name := range l.Waited.Stragglers() {
 		if seconds := l.Waited.For[name]; seconds >= 2*w.waited[name] {
 			w.waited[name] = seconds
-			w.tell("  ! %s", l.Waited.Sentence(name))
+			w.Tell("  ! %s", l.Waited.Sentence(name))
 		}
 	}
 
 	for _, out := range l.LeftOut {
 		if !slices.ContainsFunc(w.leftOut, func(known health.LeftOut) bool { return known.Hospital == out.Hospital }) {
-			w.tell("  ! %s", out)
+			w.Tell("  ! %s", out)
 		}
 	}
 	w.leftOut = l.LeftOut
@@ -308,17 +329,13 @@ func awaitsOffline(l *service.Listed, awaited []string) bool {
 	return slices.ContainsFunc(l.Decisions, func(d service.Decision) bool { return !d.Connected && slices.Contains(awaited, d.Hospital) })
 }
 
-// showRounds prints a line for each new round. A round's model is evaluated in the next round, and its line waits for that.
+// showRounds reports each new round. A round's model is evaluated in the next round, and its report waits for that.
 func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
 	if len(r.Points) == 0 && w.following { // no round has ended since the last line, and Round would be 0
 		return
 	}
 
 	last := r.Round()
-	if n := len(w.pace); n == 0 || w.pace[n-1].rounds < last {
-		const remembered = 20
-		w.pace = append(w.pace[max(0, n-remembered):], roundMark{last, now})
-	}
 	if len(r.Metrics)+len(r.Estimated) > 0 && !closed {
 		last--
 	}
@@ -333,37 +350,40 @@ func (w *watcher) showRounds(r curve.Report, closed bool, now time.Time) {
 	}
 
 	for _, p := range r.Points {
-		// Round 0 is the untrained model, which gets a line only if it was evaluated.
-		if p.Round >= w.next && p.Round <= last && (p.Round > 0 || len(p.Metrics) > 0) {
-			w.showRound(r, p)
+		if p.Round >= w.next && p.Round <= last {
+			w.showRound(r, p, now)
 			w.next = p.Round + 1
 		}
 	}
 }
 
-func (w *watcher) showRound(r curve.Report, p curve.Point) {
-	if w.status == nil {
-		w.tell("%s", w.roundLine(r, p, watchedMetrics(r, p)))
+func (w *watcher) showRound(r curve.Report, p curve.Point, now time.Time) {
+	if p.Round == 0 { // the untrained model
 		return
 	}
 
-	missing := r.Missing(p.Round)
-	for _, name := range r.Hospitals {
-		was := slices.Contains(w.missing, name)
-		is := slices.Contains(missing, name)
-		switch {
+	missing := words.Names(r.Missing(p.Round))
+	for _, name := range words.Names(r.Hospitals) {
+		switch was, is := slices.Contains(w.missing, name), slices.Contains(missing, name); {
 		case is && !was:
-			w.tell("  ! %s is missing from round %d", words.Name(name), p.Round)
+			w.Event('!', fmt.Sprintf("round %d", p.Round), name+" is missing")
 		case was && !is:
-			w.tell("  + %s is back in round %d", words.Name(name), p.Round)
+			w.Event('+', fmt.Sprintf("round %d", p.Round), name+" is back")
 		}
 	}
 	w.missing = missing
 
-	if metrics := watchedMetrics(r, p); metrics != nil {
+	// The bar keeps the latest evaluation. A round's model is tested in the next round, which may lack other hospitals.
+	if metrics := watchedMetrics(r, p); metrics != nil || w.IsVerbose {
 		w.metrics = metrics
+		if untested := r.AbsentFromTest(p.Round); metrics != nil && untested != nil && !slices.Equal(words.Names(untested), missing) {
+			w.metrics = append(metrics, "tested without "+words.And(words.Names(untested)))
+		}
 	}
-	w.status("%s", w.roundLine(r, p, w.metrics))
+	w.Round(progress.Round{
+		Number: p.Round, Total: r.Rounds, MayEndEarly: r.MayEndEarly(), Time: now,
+		Hospitals: len(r.Hospitals), Missing: missing, Detail: strings.Join(w.metrics, "   "),
+	})
 }
 
 // watchedMetrics writes the first metrics of a round, each with its value on this hospital's test examples.
@@ -380,66 +400,4 @@ func watchedMetrics(r curve.Report, p curve.Point) (texts []string) {
 		texts = append(texts, text)
 	}
 	return texts
-}
-
-// roundLine writes "round  4 of 24    2.1 s     42 s left   loss 0.412 (here 0.398)   all four". Where lines stay, the
-// hospitals come last, so that the columns are aligned however many are missing.
-func (w *watcher) roundLine(r curve.Report, p curve.Point, metrics []string) string {
-	took := ""
-	left := ""
-	if own, known := w.durationOf(p.Round); known {
-		took = fmt.Sprintf("%.1f s", own.Seconds())
-	}
-
-	// The time left is extrapolated from the remembered rounds. A training that stops by itself rarely comes near its limit.
-	first := w.pace[0]
-	latest := w.pace[len(w.pace)-1]
-	if latest.rounds > first.rounds && p.Round > 0 && r.End == curve.Running && !w.paused && !r.MayEndEarly() {
-		each := latest.at.Sub(first.at) / time.Duration(latest.rounds-first.rounds)
-		if rest := each * time.Duration(r.Rounds-r.Round()); rest >= time.Second {
-			left = words.TimeLeft(rest)
-		}
-	}
-
-	who := describeAttendance(r, p)
-	if w.status != nil { // a narrow terminal cuts the end of this line, so the hospitals come first
-		columns := slices.Concat([]string{fmt.Sprintf("round %d of %d", p.Round, r.Rounds), who, left}, metrics, []string{took})
-		return strings.Join(slices.DeleteFunc(columns, func(text string) bool { return text == "" }), "   ")
-	}
-
-	width := len("99 min left")
-	if r.MayEndEarly() {
-		width = 0
-	}
-	head := fmt.Sprintf("round %*d of %d  %7s  %*s", len(fmt.Sprint(r.Rounds)), p.Round, r.Rounds, took, width, left)
-	return strings.Join(slices.Concat([]string{head}, metrics, []string{who}), "   ")
-}
-
-// describeAttendance says whom a round lacks. Its model is tested in the next round, which may lack others.
-func describeAttendance(r curve.Report, p curve.Point) string {
-	var parts []string
-	missing := r.Missing(p.Round)
-	if p.Round == 0 {
-		parts = append(parts, "at the start")
-	} else if missing != nil {
-		parts = append(parts, "without "+words.And(words.Names(missing)))
-	}
-
-	untested := r.AbsentFromTest(p.Round)
-	if len(p.Metrics) > 0 && slices.ContainsFunc(untested, func(name string) bool { return !slices.Contains(missing, name) }) {
-		parts = append(parts, "tested without "+words.And(words.Names(untested)))
-	}
-	return cmp.Or(strings.Join(parts, ", "), "all "+words.Number(len(r.Hospitals)))
-}
-
-// durationOf returns how long a round took. Rounds that ended between the same two looks share that time.
-func (w *watcher) durationOf(round int) (time.Duration, bool) {
-	for i := 1; i < len(w.pace); i++ {
-		before := w.pace[i-1]
-		after := w.pace[i]
-		if before.rounds < round && round <= after.rounds {
-			return after.at.Sub(before.at) / time.Duration(after.rounds-before.rounds), true
-		}
-	}
-	return 0, false
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"consilium/cmd/hospital-node/internal/cli"
+	"consilium/internal/base/progress"
 	"consilium/internal/base/words"
-	"consilium/internal/test/require"
 	"consilium/model/curve"
 	"consilium/node/health"
 	"consilium/node/service"
@@ -26,9 +26,14 @@ func activityFor(now string) *health.Activity {
 	return &health.Activity{Code: health.InRound, Waiting: slices.DeleteFunc([]string{"aachen", "bern", "chur", "dresden"}, isNotNamed)}
 }
 
-func TestWatchPrintsALineForEachRound(t *testing.T) {
+// newWatcher returns a watcher of a pipe that prints every round.
+func newWatcher(tell func(format string, args ...any)) *watcher {
+	return &watcher{Printer: &progress.Printer{Tell: tell, IsVerbose: true}}
+}
+
+func TestVerboseWatchPrintsALineForEachRound(t *testing.T) {
 	var out strings.Builder
-	w := &watcher{tell: func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) }}
+	w := newWatcher(func(format string, args ...any) { fmt.Fprintf(&out, format+"\n", args...) })
 	r := curve.Report{
 		Metrics: []string{"loss"}, Rounds: 24, Points: []curve.Point{{}},
 		Hospitals: []string{"aachen", "bern", "chur", "dresden"},
@@ -53,9 +58,9 @@ func TestWatchPrintsALineForEachRound(t *testing.T) {
 	look(16, "Round 4, waiting for Chur.", r.Since(w.next))
 
 	want := `net: The training begins.
-round  0 of 24                         loss 1.000 (here 0.250)   at the start
-round  1 of 24             22 s left   loss 0.500 (here 0.250)   tested without Chur
-round  2 of 24    1.0 s    42 s left   loss 0.333 (here 0.250)   without Chur
+round 1 of 24   sum of all 4   loss 0.500 (here 0.250)   tested without Chur
+! round 2       Chur is missing
+round 2 of 24, 66 s left   sum without Chur   loss 0.333 (here 0.250)
 net: Waiting for Chur.
 `
 	if out.String() != want {
@@ -65,7 +70,7 @@ net: Waiting for Chur.
 
 func TestWatchPromisesNoTimeForATrainingThatMaySettle(t *testing.T) {
 	var line string
-	w := &watcher{tell: func(format string, args ...any) { line = fmt.Sprintf(format, args...) }}
+	w := newWatcher(func(format string, args ...any) { line = fmt.Sprintf(format, args...) })
 	r := curve.Report{Rounds: 300, Points: []curve.Point{{}}, MaySettle: true}
 	for round := 1; round <= 3; round++ {
 		r.Points = append(r.Points, curve.Point{Round: round})
@@ -73,14 +78,14 @@ func TestWatchPromisesNoTimeForATrainingThatMaySettle(t *testing.T) {
 		w.show(l, []curve.Report{r.Since(w.next)}, time.Unix(int64(round), 0))
 	}
 
-	if !strings.Contains(line, "3 of 300") || strings.Contains(line, "left") {
+	if !strings.Contains(line, "3 of at most 300") || strings.Contains(line, "left") {
 		t.Errorf("got %q, want round 3 without a time left", line)
 	}
 }
 
 func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
 	var lines []string
-	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	w := newWatcher(func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) })
 	bySecond := []string{"Round 1, waiting for Bern and Chur.", "Round 1, waiting for Chur.", 12: "Round 1, waiting for Chur."}
 	for second, now := range bySecond {
 		if now != "" {
@@ -96,7 +101,7 @@ func TestWatchNamesHospitalsOnlyInASlowRound(t *testing.T) {
 
 func TestWatchFollowsTheCodeAndNotTheWording(t *testing.T) {
 	var lines []string
-	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	w := newWatcher(func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) })
 	look := func(second int64, now string, activity health.Activity) {
 		w.show(&service.Listed{Name: "net", State: proposal.Running, Trains: true, Now: now, Activity: &activity}, nil, time.Unix(second, 0))
 	}
@@ -111,10 +116,10 @@ func TestWatchFollowsTheCodeAndNotTheWording(t *testing.T) {
 func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 	var lines []string
 	status := ""
-	w := &watcher{
-		tell:   func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) },
-		status: func(format string, args ...any) { status = fmt.Sprintf(format, args...) },
-	}
+	w := &watcher{Printer: &progress.Printer{
+		Tell:   func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) },
+		Status: func(line string) { status = line },
+	}}
 	r := curve.Report{
 		Rounds: 500, Points: []curve.Point{{}},
 		Hospitals: []string{"aachen", "bern", "chur", "dresden"},
@@ -133,8 +138,8 @@ func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 	look(0, "Round 2.", true)
 	look(1, "Round 2, waiting for Chur.", false) // it is offline, so it is named at once
 	look(2, "Round 3.", true)
-	if !strings.HasPrefix(status, "round 2 of 500   without Chur   17 min left") {
-		t.Errorf("a narrow terminal would cut the hospitals from %q", status)
+	if want := "[..........] round 2 of 500, 17 min left   sum without Chur"; status != want {
+		t.Errorf("got the bar %q, want %q", status, want)
 	}
 
 	l.Paused = &health.Pause{Online: 2, Hospitals: 4, Needed: 3, Missing: []string{"chur", "dresden"}}
@@ -150,7 +155,8 @@ func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 		t.Errorf("the pause counts towards the time left: %q", status)
 	}
 
-	want := []string{"net: Waiting for Chur.", "  ! Chur is missing from round 2",
+	want := []string{"  round 1       4 hidden updates posted, their sum reconstructed", "net: Waiting for Chur.",
+		"! round 2       Chur is missing", "  round 2       sum without Chur",
 		"net: Paused: 2 of 4 hospitals are online, and 3 are needed. Round 3 is waiting for Chur and Dresden.", "net: It goes on."}
 	if !slices.Equal(lines, want) {
 		t.Errorf("got %q", lines)
@@ -159,7 +165,7 @@ func TestWatchShowsAPauseWithoutTimeLeft(t *testing.T) {
 
 func TestWatchNamesStragglers(t *testing.T) {
 	var lines []string
-	w := &watcher{tell: func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }}
+	w := newWatcher(func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) })
 	for i, seconds := range []float64{9, 12, 20, 30} {
 		w.showLag(&service.Listed{
 			Waited:  &health.Waits{Total: 2 * seconds, For: map[string]float64{"bern": 1, "chur": seconds}},
@@ -181,7 +187,7 @@ func TestWatchNamesStragglers(t *testing.T) {
 func TestWatchJudgesTheTimeLeftAfterAPauseOrARestart(t *testing.T) {
 	for name, skipped := range map[string]int{"pause": 0, "restart": 30} {
 		var line string
-		w := &watcher{tell: func(format string, args ...any) { line = fmt.Sprintf(format, args...) }}
+		w := newWatcher(func(format string, args ...any) { line = fmt.Sprintf(format, args...) })
 		r := curve.Report{Rounds: 100, Points: []curve.Point{{}}, Hospitals: []string{"aachen", "bern", "chur"}}
 		l := &service.Listed{Name: "net", State: proposal.Running, Trains: true, Activity: &health.Activity{Code: health.InRound}}
 		second := int64(0)
@@ -207,7 +213,7 @@ func TestWatchJudgesTheTimeLeftAfterAPauseOrARestart(t *testing.T) {
 			look(1)
 		}
 
-		if want := words.TimeLeft(time.Duration(100-r.Round()) * time.Second); !strings.Contains(line, want) || !strings.HasSuffix(line, "all three") {
+		if want := words.TimeLeft(time.Duration(100-r.Round()) * time.Second); !strings.Contains(line, want) || !strings.HasSuffix(line, "sum of all 3") {
 			t.Errorf("after a %s: got %q, want %q", name, line, want)
 		}
 	}
@@ -215,9 +221,27 @@ func TestWatchJudgesTheTimeLeftAfterAPauseOrARestart(t *testing.T) {
 
 func TestWatchNamesTheResultsByTheReadersHome(t *testing.T) {
 	var printed strings.Builder
-	l := &service.Listed{Name: "ages", State: proposal.Finished, Results: "ash/results/ages-2"}
-	require.NoError(t, printEnd(t.Context(), &cli.App{Stdout: &printed}, "/srv/ash", l))
-	if want := "The results are in /srv/ash/results/ages-2."; !strings.Contains(printed.String(), want) {
+	l := &service.Listed{Name: "ages", State: proposal.Over, StoppedAfter: 3, Results: "ash/results/ages-2"}
+	err := printEnd(t.Context(), &cli.App{Stdout: &printed}, "/srv/ash", l, true)
+	if want := "The results are in /srv/ash/results/ages-2."; err == nil || !strings.Contains(printed.String(), want) {
 		t.Errorf("got %q, want %q", &printed, want)
+	}
+}
+
+func TestWatchNeedsNoNameForTheOnlyOpenStudy(t *testing.T) {
+	finished, running := service.Listed{Hash: "old", State: proposal.Finished}, service.Listed{Hash: "new", State: proposal.Running}
+	for _, c := range []struct {
+		all  []service.Listed
+		want string
+	}{
+		{nil, ""},
+		{[]service.Listed{finished}, "old"},
+		{[]service.Listed{finished, running}, "new"},
+		{[]service.Listed{finished, finished}, ""},
+		{[]service.Listed{running, running}, ""},
+	} {
+		if got, err := findOnlyOpen(c.all); got != c.want || (err == nil) != (c.want != "") {
+			t.Errorf("among %d studies: got %q, %v, want %q", len(c.all), got, err, c.want)
+		}
 	}
 }

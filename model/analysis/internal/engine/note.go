@@ -18,5 +18,13 @@ func AddMethodNote(a *result.Answer, text string) {
 	}
 }
 
+// AddDetail is AddNote for sentences that a short summary leaves out.
+func AddDetail(a *result.Answer, text string) {
+	if text != "" {
+		AddNote(a, text)
+		a.NoteFacts.Details = append(a.NoteFacts.Details, text)
+	}
+}
+
 // Undefined is a figure that has no value. It is null in JSON.
 var Undefined = result.Number(math.NaN())

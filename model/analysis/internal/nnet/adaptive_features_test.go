@@ -21,7 +21,7 @@ func TestTheNoteNamesTheLevelsThatAPrivateModelDoesNotTellApart(t *testing.T) {
 			columns = append(columns, fitted.Standardised{Factors: []fitted.Factor{{Variable: "state", Level: level}}})
 		}
 		f := adaptive.Fit{Problem: adaptive.Problem{Inputs: []*table.Variable{{Name: "state", Levels: c.levels}}}}
-		if got := describeFeatures(f, &fitted.Network{Columns: columns}); got != want {
+		if got, _ := describeFeatures(f, &fitted.Network{Columns: columns}); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}

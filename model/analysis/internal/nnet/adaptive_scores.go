@@ -147,6 +147,27 @@ func keepTies(scores, predicted []float64) {
 	}
 }
 
+// countEvents compares the events among some scored rows with those that a survival model expects, as far as its baseline reaches.
+func (n Network) countEvents(state engine.State, s adaptiveScored, usable *table.Table) *curve.Events {
+	if n.time == nil || s.point.Tested == 0 {
+		return nil
+	}
+	f, _ := n.loadFit(state) // it has scored the rows
+	baseline := n.adaptiveModel(state, f).Baseline
+	if len(baseline.Times) == 0 {
+		return nil
+	}
+
+	events := &curve.Events{Until: baseline.Times[len(baseline.Times)-1]}
+	for row, time := range usable.Columns[n.time.Name] {
+		events.Expected += baseline.Cumulative(min(time, events.Until)) * math.Exp(s.scores[row])
+		if time <= events.Until {
+			events.Observed += int(s.outcomes[row])
+		}
+	}
+	return events
+}
+
 // forComparison completes the scores of all usable rows for [curve.Compare].
 func (n Network) forComparison(s adaptiveScored, usable *table.Table) curve.Scored {
 	point := s.point

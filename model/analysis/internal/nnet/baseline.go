@@ -97,7 +97,10 @@ func (n Network) ScoreAlone(ctx context.Context, usable *table.Table) curve.Scor
 // zero value without either.
 func (n Network) ScoreChosen(state engine.State, usable *table.Table) curve.Scored {
 	if n.Adaptive != nil {
-		return n.forComparison(n.scoreAdaptive(state, []*table.Table{usable}), usable)
+		s := n.scoreAdaptive(state, []*table.Table{usable})
+		scored := n.forComparison(s, usable)
+		scored.Events = n.countEvents(state, s, usable)
+		return scored
 	}
 
 	point, _ := n.EvaluateHere(n.AtChosen(state), usable)

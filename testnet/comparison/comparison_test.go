@@ -1,0 +1,39 @@
+package comparison
+
+import (
+	"encoding/json"
+	"math"
+	"strings"
+	"testing"
+
+	"consilium/model/curve"
+)
+
+func TestTheVerdictCountsTheHospitalsThatClearlyGain(t *testing.T) {
+	for _, c := range []struct {
+		metric           string
+		ash, oak, joint  float64
+		verdict, summary string
+	}{
+		{"auc", 0.8, 0.7, 0.9, "beats all 2 hospitals", "100 to 300 0.700 to 0.800"},
+		{"auc", 0.895, 0.7, 0.9, "paid for 1 of the 2", "0.700 to 0.895"},
+		{"auc", 0.95, 0.95, 0.9, "did not clearly pay", "300 0.950 all"},
+		{"auc", 0.95, math.NaN(), 0.9, "paid for 1 of the 2", "300 0.950 all"},
+		{"mse", 5, 4, 3, "beats all 2 hospitals", "4.000 to 5.000"},
+		{"mse", 2, 3.01, 3, "did not clearly pay", "2.000 to 3.010"},
+	} {
+		model := func(name string, examples int, x float64) Model {
+			return NewModel(name, curve.Point{Examples: examples, Metrics: map[string]float64{c.metric: x, "loss": 1}})
+		}
+		joint := model("all together", 400, c.joint)
+		table := New("On all", "patient", []Model{model("ash alone", 100, c.ash), model("oak alone", 300, c.oak)}, []Model{joint}, joint)
+
+		brief := strings.Join(strings.Fields(table.Text(false)), " ")
+		if !strings.Contains(table.Verdict, c.verdict) || !strings.Contains(brief, c.summary) || strings.Contains(brief, "oak") {
+			t.Errorf("%+v: got %q", c, brief)
+		}
+		if text, err := json.Marshal(table); err != nil || !strings.Contains(string(text), "oak alone") || !strings.Contains(table.Text(true), "oak alone") {
+			t.Errorf("%+v: want each hospital in the JSON and the verbose text, got %s, %v", c, text, err)
+		}
+	}
+}
