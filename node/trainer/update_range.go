@@ -175,16 +175,23 @@ func (p *Plan) mayRefine(t Tensor) bool {
 
 // magnitude measures the values of a joint change that are not zero, so that an embedding's unused rows do not make it faint.
 type magnitude struct {
-	sum   float64 // only for a tensor that mayRefine
+	faint float64 // the mean size up to which it is faint; 0 unless it is watched
+	sum   float64
 	count int
 
 	isZero bool
 }
 
-// watching returns the same changes, and measures them as they are fetched.
-func (m *magnitude) watching(mean changes) changes {
+// watching returns the same changes of a summed tensor, and measures them as they are fetched.
+func (p *Plan) watching(m *magnitude, t Tensor, mean changes) changes {
+	m.faint = faintUnits * (p.wideRange(t.level) / float64(p.Limit()<<lowBits))
+	enough := m.faint * float64(t.Size())
+
 	return func(batch []float64, at int) {
 		mean(batch, at)
+		if m.sum > enough { // it is not faint, whatever follows
+			return
+		}
 
 		sum, count := m.sum, m.count
 		for _, x := range batch {
@@ -197,13 +204,10 @@ func (m *magnitude) watching(mean changes) changes {
 	}
 }
 
-// followMagnitudes marks the faint and the still ones among the tensors of a sum. One of zeros is faint: half of a new adapter has no
-// gradient in the first step, and a tiny one in the second.
-func (p *Plan) followMagnitudes(next state, summed []Tensor, joint []magnitude) {
-	p.mark(next, sectionFaint, func(i int) bool {
-		unit := p.wideRange(summed[i].level) / float64(p.Limit()<<lowBits)
-		return p.mayRefine(p.Tensors[i]) && joint[i].sum <= faintUnits*unit*float64(joint[i].count)
-	})
+// followMagnitudes marks the faint and the still tensors. One of zeros is faint: half of a new adapter has no gradient in the first step,
+// and a tiny one in the second.
+func (p *Plan) followMagnitudes(next state, joint []magnitude) {
+	p.mark(next, sectionFaint, func(i int) bool { return joint[i].faint > 0 && joint[i].sum <= joint[i].faint*float64(joint[i].count) })
 	p.mark(next, sectionStill, func(i int) bool { return p.widens() && p.options.TensorLevels && joint[i].isZero })
 }
 

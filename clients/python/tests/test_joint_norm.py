@@ -74,6 +74,20 @@ class Method(unittest.TestCase):
         self.assertGreater(errors[0], 0.1)
         self.assertLess(errors[-1], 1e-3)
 
+    def test_a_weighed_loss_changes_only_the_shared_gradient(self):
+        def second_round(weighs):
+            federation = Federation()
+            federation.averages[[12, -1]] = 1  # the evidence by which both layers are joint
+            model, examples = network(), federation.learners[2].learn
+            learner = Learner(model, state.kinds(model) | {"7.bias": "own"}, examples, examples, step, micro_batch=7)
+            factor = [learner.backward_jointly(13, number, number, federation.averages, weighs).factor for number in (1, 2)][-1]
+            *shared, own = (value.grad.reshape(-1) for value in model.parameters())
+            return factor, np.concatenate([torch.cat(shared) / factor, own, federation.averages])
+
+        (one, plain), (factor, weighed) = map(second_round, (False, True))
+        self.assertEqual((one, round(factor, 9)), (1, 30 / 32))  # the hospital's 30 examples, but for a power of two
+        np.testing.assert_allclose(weighed, plain, atol=1e-5)
+
     def test_the_pack_decides_on_the_control(self):
         def error_in_second_round(**start):
             with mock.patch.object(launch, "_frame", start):

@@ -1,5 +1,5 @@
 """What a GPU would wait for, counted without one: loading, copies to the host, and the passes of a private step."""
-import random, threading, unittest, warnings
+import itertools, math, random, threading, unittest, warnings
 from unittest import mock
 
 import numpy as np
@@ -11,6 +11,7 @@ from torch.utils.data import TensorDataset
 import consilium, mock_gpu
 from consilium._data.batches import Examples
 from consilium._data.parcels import Parcel
+from consilium._data.sampler import Sampler
 from consilium._fit import dpsgd
 from consilium._fit.learner import Learner
 from consilium._model import state
@@ -103,6 +104,22 @@ class Transfers(unittest.TestCase):
             return crossings.sizes
 
         self.assertEqual(train(1), [*train(0), sum(weight.numel() for weight in network().parameters())])
+
+
+class WeighedLoss(unittest.TestCase):
+    def test_it_leaves_the_node_only_a_power_of_two(self):
+        for weights, share, is_sampled in itertools.product([None, torch.tensor([1.0, 2.7])], [13, 37], [False, True]):
+            model, examples = nn.Linear(1, 2), Examples([(torch.tensor([i / 37]), i % 2) for i in range(37)], CPU, torch.float32)
+            examples.sampler = Sampler(np.linspace(1, 2, 37), 37) if is_sampled else None
+            learner = Learner(model, state.kinds(model), examples, examples, micro_batch=5,
+                              step=lambda model, batch: functional.cross_entropy(model(batch[0]), batch[1], weights))
+
+            learner.backward(share, 7)
+            plain = model.weight.grad
+            totals = learner.backward(share, 7, weighs=True)
+            np.testing.assert_allclose(model.weight.grad / totals.factor, plain, atol=1e-6)
+            exponent = math.log2(37 * totals.denominator / totals.factor)
+            self.assertAlmostEqual(exponent, round(exponent), 9)
 
 
 def clipper(model, shape, device=CPU):
