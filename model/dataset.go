@@ -96,13 +96,7 @@ func (d *Dataset) Split(fraction float64, seed uint64) (train, test *Dataset, er
 	if !(fraction >= 0 && fraction < 1) {
 		return nil, nil, fmt.Errorf("split rows: the test fraction is %v; it must be at least 0 and below 1", fraction)
 	}
-	isTest := d.Drawn(fraction, seed)
-	train, test = d.divide(func(row int) bool { return isTest[row] })
-	return train, test, nil
-}
 
-// Drawn marks the rows that [Dataset.Split] takes for the test part.
-func (d *Dataset) Drawn(fraction float64, seed uint64) []bool {
 	random := seeded(seed, streamSplit)
 	isTest := make([]bool, d.Rows())
 	for _, stratum := range d.strata() {
@@ -111,7 +105,8 @@ func (d *Dataset) Drawn(fraction float64, seed uint64) []bool {
 			isTest[row] = true
 		}
 	}
-	return isTest
+	train, test = d.divide(func(row int) bool { return isTest[row] })
+	return train, test, nil
 }
 
 func (d *Dataset) divide(isTest func(row int) bool) (train, test *Dataset) {

@@ -12,6 +12,7 @@ import (
 	"consilium/node"
 	"consilium/node/job"
 	"consilium/node/rounds"
+	"consilium/node/study"
 	"consilium/protocol"
 	"consilium/testnet/rig"
 )
@@ -160,10 +161,16 @@ func (p *processRunner) run(ctx context.Context, h *hospital, c *committee) ([]b
 	n.scenario.workload.hookChild(h, &hooks)
 
 	// The study has its defaults already, and whoever rehearses it has agreed to it.
-	args := []string{"--home", p.folder.homes[h.party-1], "--roster", c.file, "--study", p.folder.studyFile(), "--as-written"}
-	if n.scenario.study.Privacy == nil {
-		args = append(args, "--exact")
+	home := p.folder.homes[h.party-1]
+	written, err := study.Read(p.folder.studyFile())
+	if err != nil {
+		return nil, err
 	}
+	if err := job.AsWritten(written).Save(home); err != nil {
+		return nil, err
+	}
+
+	args := []string{"--home", home, "--roster", c.file, "--study", p.folder.studyFile()}
 	return rig.RunChild(ctx, p.program, filepath.Join(p.logs, h.name+".log"), hooks, args...)
 }
 

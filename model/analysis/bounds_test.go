@@ -93,14 +93,10 @@ func (s hardStudy) shown(text string) Answer {
 	return ask(s, question(s, text, Context{Dictionary: hardDictionary}), s.tables)[0].Protected()
 }
 
-func (s hardStudy) exact(text string) Answer {
-	return ask(s, question(s, text, Context{Dictionary: hardDictionary, Exact: true}), s.tables)[0]
-}
-
 // pooled fits a model that is exact within a hospital to all patients. Three copies of them give its estimates, with a third of the
 // variance.
 func (s hardStudy) pooled(text string) []Term {
-	q := question(s, strings.Replace(text, " ~ ", " ~ strata(hospital) + ", 1), Context{Dictionary: hardDictionary})
+	q := question(s, strings.Replace(text, " ~ ", " ~ strata(hospital) + ", 1), Context{Dictionary: s.all.Dictionary})
 	terms := ask(s, Together{q}.Unlimited(), []*table.Table{s.all, s.all, s.all})[0].Terms
 	for i := range terms {
 		terms[i].StdError *= Number(math.Sqrt(3))
@@ -158,9 +154,12 @@ func TestBoundsOfTheAUC(t *testing.T) {
 
 func TestBoundsOfCurvesAndMedians(t *testing.T) {
 	inHardFederations(t, func(s hardStudy) {
-		for _, surv := range []string{"Surv(time, died) ~ arm", "Surv(time, cause) ~ 1", "Surv(abs(time), died) ~ 1"} {
+		for surv, exact := range map[string]Answer{
+			"Surv(time, died) ~ arm":    curvesByDay(s.all, "time", "died", "arm"),
+			"Surv(time, cause) ~ 1":     curvesByDay(s.all, "time", "cause", "1"),
+			"Surv(abs(time), died) ~ 1": curvesByDay(s.all, "time", "died", "1"),
+		} {
 			shown := s.shown("survfit(" + surv + ")")
-			exact := s.exact("survfit(" + surv + ")")
 			if len(shown.Curve) == 0 {
 				s.Fatalf("%s has no curve: %s", surv, shown.Refused)
 			}
@@ -298,14 +297,17 @@ func TestBoundsOfPredictedRisks(t *testing.T) {
 // A p value below 1e-15 is not compared.
 func TestBoundsOfRankTests(t *testing.T) {
 	inHardFederations(t, func(s hardStudy) {
-		for _, text := range []string{"wilcox.test(marker ~ died)", "wilcox.test(time ~ arm)", "wilcox.test(score ~ ill)"} {
+		for _, v := range [][2]string{{"marker", "died"}, {"time", "arm"}, {"score", "ill"}} {
+			text := fmt.Sprintf("wilcox.test(%s ~ %s)", v[0], v[1])
 			shown := s.shown(text)
 			if shown.Refused != "" && s.hasRareOutcome() {
 				long.SkipInapplicable(s, shown.Refused)
 			}
 
-			z := func(a Answer) float64 { return math.Sqrt2 * math.Erfcinv(max(1e-15, float64(a.TwoSample.PValue))) }
-			if got, want := z(shown), z(s.exact(text)); !(math.Abs(got-want) <= long.Tolerance(0.2, 0.4)) {
+			z := func(p float64) float64 { return math.Sqrt2 * math.Erfcinv(max(1e-15, p)) }
+			got := z(float64(shown.TwoSample.PValue))
+			want := min(z(0), wilcoxonZ(s.all.Columns[v[0]], s.all.Columns[v[1]]))
+			if !(math.Abs(got-want) <= long.Tolerance(0.2, 0.4)) {
 				s.Errorf("%s: z is %.3f, and %.3f by exact ranks", text, got, want)
 			}
 		}
@@ -332,7 +334,8 @@ func TestFollowUpIsCutByPmin(t *testing.T) {
 	if len(got.Summary) != 1 {
 		t.Fatalf("no value on the last day: %q, %+v", got.Refused, got.Curve)
 	}
-	if want := s.exact("survfit(Surv(time, died) ~ 1, times = 280)").Summary[0]; !(math.Abs(float64(got.Summary[0].Estimate-want.Estimate)) <= 1e-9) {
+	want := curvesByDay(all, "time", "died", "1").CurveAt([]Number{280})[0]
+	if !(math.Abs(float64(got.Summary[0].Estimate-want.Estimate)) <= 1e-9) {
 		t.Errorf("%+v, and by day %+v", got.Summary[0], want)
 	}
 }

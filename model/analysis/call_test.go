@@ -29,7 +29,7 @@ func TestOutcomeByACondition(t *testing.T) {
 		}
 		same[i] = &own
 	}
-	c := Context{Dictionary: ward, Exact: true}
+	c := Context{Dictionary: ward}
 	for _, text := range []string{"coxph(Surv(days, EVENT) ~ age + sex + strata(hospital))", "glm(EVENT ~ age + arm, binomial)",
 		"survfit(Surv(days, EVENT) ~ arm)"} {
 		q := question(t, strings.ReplaceAll(text, "EVENT", `smoker == "current"`), c)

@@ -13,11 +13,11 @@ import (
 func TestContrastsAreTheSameModel(t *testing.T) {
 	const text = "lm(bmi ~ pain*sex + age)"
 	d, tables := codedWard(t)
-	want := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
+	want := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
 
 	d.Find("pain").Ordered = true
 	*d.Find("sex") = table.Variable{Name: "sex", Levels: []string{"1", "2"}, AsNumber: true}
-	got := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
+	got := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
 
 	var names []string
 	for _, term := range got.Terms {
@@ -56,7 +56,7 @@ func TestNotesOnDifferencesFromR(t *testing.T) {
 		"lm(bmi ~ age + offset(hba1c))":                    "outcome less the offset",
 		"lm(bmi ~ ns(age, 2))":                             "where R takes the extremes",
 	} {
-		a := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
+		a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
 		if !strings.Contains(a.Note, want) || want == "" && a.Note != "" {
 			t.Errorf("%s: the note is %q, want %q", text, a.Note, want)
 		}

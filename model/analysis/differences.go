@@ -77,7 +77,7 @@ func intersection(a, b []string) []string {
 }
 
 // isCompared reports whether the question has exact sums that the disclosure rules judge.
-func (q *Question) isCompared() bool { return !q.together && !q.context.Private && !q.isBaseline() }
+func (q *Question) isCompared() bool { return !q.context.Private && !q.isBaseline() }
 
 // summed returns the dictionary's variables that enter the question's sums, and do not merely select its patients.
 func (q *Question) summed() (variables []string) {
@@ -182,7 +182,7 @@ func (t Together) differencesStep(parts []engine.State) (all []difference, lengt
 
 // differenceSizes returns this hospital's part of that step.
 func (t Together) differenceSizes(all []difference, rows *table.Table) []float64 {
-	part := []float64{num.Indicator(!t[0].exact)}
+	part := []float64{num.Indicator(!t[0].unlimited)}
 	for _, d := range all {
 		n, sampled := t.countDifference(d, rows)
 
@@ -215,7 +215,7 @@ func (t Together) judgeDifferences(all []difference, sum []float64, parts []engi
 func (t Together) SparseDifferences(rows *table.Table) (list []Sparse) {
 	for _, d := range t.differences() {
 		n, _ := t.countDifference(d, rows)
-		if t[0].exact {
+		if t[0].unlimited {
 			list = append(list, Sparse{Needed: 1})
 		} else {
 			list = append(list, sparseOf(n, d.isDerived))

@@ -80,7 +80,7 @@ func TestFamiliesWithoutAnOptimum(t *testing.T) {
 			}
 		}
 	}
-	c := Context{Dictionary: ward, Exact: true}
+	c := Context{Dictionary: ward}
 	for _, text := range []string{
 		"polr(pain ~ age + weight)", "multinom(pain ~ age + weight)", "glm.nb(visits ~ age + weight)", "logistf(died ~ age + weight)",
 		"confint(glm(died ~ age + weight, binomial))", "glmer(died ~ age + weight + (1 | months), binomial)",
@@ -113,7 +113,7 @@ func TestFamiliesWithoutAnOptimum(t *testing.T) {
 // Counts that vary no more than Poisson's have the figures of his regression.
 func TestCountsWithoutTheta(t *testing.T) {
 	tables := invented()
-	c := Context{Dictionary: ward, Exact: true}
+	c := Context{Dictionary: ward}
 	for _, rows := range tables {
 		for i := range rows.Columns["visits"] {
 			rows.Columns["visits"][i] = float64(3 + i%2)
@@ -136,7 +136,7 @@ func TestRandomIntercepts(t *testing.T) {
 		}
 	}
 	dictionary, tables := hospitals(t, "transplant")
-	c := Context{Dictionary: dictionary, Exact: true}
+	c := Context{Dictionary: dictionary}
 	for mixed, plain := range map[string]string{ // lme4 says that these fits are singular
 		"lmer(karnofsky ~ sex*stage + (1 | hospital))":      "lm(karnofsky ~ sex*stage)",
 		"glmer(rejected ~ sex + (1 | physician), binomial)": "glm(rejected ~ sex, binomial)",
@@ -181,7 +181,7 @@ func TestFamilyErrors(t *testing.T) {
 // TestRidgeOfNumbers is coef(glmnet(X, hba1c, alpha = 0, lambda = 0.5, thresh = 1e-25)).
 func TestRidgeOfNumbers(t *testing.T) {
 	dictionary, tables := hospitals(t, "ward")
-	c := Context{Dictionary: dictionary, Exact: true}
+	c := Context{Dictionary: dictionary}
 	a := ask(t, question(t, "glmnet(hba1c ~ age + bmi, alpha = 0, lambda = 0.5)", c), tables)[0]
 	for i, want := range []float64{6.56316841066386, 0.00406583568480, 0.00744784903582} {
 		near(t, a.Terms[i].Term, a.Terms[i].Estimate, want, 1e-9)
@@ -197,7 +197,7 @@ func TestRidgeOfNumbers(t *testing.T) {
 // TestErrorsOfRandomIntercepts: they come from the exact second derivatives, here found by differences in R.
 func TestErrorsOfRandomIntercepts(t *testing.T) {
 	dictionary, tables := hospitals(t, "ward")
-	c := Context{Dictionary: dictionary, Exact: true}
+	c := Context{Dictionary: dictionary}
 	a := ask(t, question(t, "glmer(readmitted ~ age + hba1c + smoker + (1 | hospital), binomial)", c), tables)[0]
 	near(t, "sd", a.Glance["sd.std.error"], 0.22044946, 5e-6)
 	near(t, "age", a.Terms[1].StdError, 0.0083242228, 1e-8)

@@ -31,8 +31,8 @@ func (q *Question) flowPart(rows, usable *table.Table) []float64 {
 		patients = max(rows.ExcludedPatients, patientsWithFewerRows(rows, chosen))
 	}
 	// A condition could exclude one described patient, so a hospital reports too few excluded patients as none: see [result.Flow.AtLeast].
-	// A hospital without any rows has nothing to withhold, and neither has an exact question.
-	if hasTable := chosen.Rows+outside > 0; hasTable && patients < result.MinCount && !q.together {
+	// A hospital without any rows has nothing to withhold.
+	if hasTable := chosen.Rows+outside > 0; hasTable && patients < result.MinCount {
 		outside = 0
 		withheld = 1
 	}

@@ -14,22 +14,18 @@ import (
 )
 
 // One patient lacks a variable. All that differs between the tables is what was filled in for him, times his own values: so the
-// slope of one total against another over the tables is his age. That reads every patient where one person holds all tables and nothing
-// is hidden. In a study among hospitals the guesses have nothing to do with the patients.
+// slope of one total against another over the tables is his age. The tables are perturbed, so that the guesses have nothing to do
+// with the patients. The break imputations-unperturbed shows that the attack would succeed otherwise.
 func TestNobodyIsReadFromFilledInValues(t *testing.T) {
-	long.SkipIfShort(t)
-
 	for lacks, text := range map[string]string{ // age is column 0, and what was filled in column 1
 		"bmi": "pool(with(mice(m = 8), lm(hba1c ~ age + bmi + sex)))", "arm": "pool(with(mice(m = 8), lm(hba1c ~ age + arm + sex)))",
 	} {
-		for _, together := range []bool{true, false} {
-			follows := guessAges(t, lacks, func(tables []*table.Table) float64 {
-				q := question(t, text, Context{Dictionary: ward, Exact: together})
-				return ageFromTables(learn(t, q, tables), q.spec.Method.(impute.ChainedEquations), 1)
-			})
-			if together && !(math.Abs(follows-1) <= 1e-6) || !together && !(math.Abs(follows) <= 0.5) {
-				t.Errorf("%s is missing, in one person's hands %v: guesses follow the patients' ages by %v", lacks, together, follows)
-			}
+		follows := guessAges(t, lacks, func(tables []*table.Table) float64 {
+			q := question(t, text, Context{Dictionary: ward})
+			return ageFromTables(learn(t, q, tables), q.spec.Method.(impute.ChainedEquations), 1)
+		})
+		if !(math.Abs(follows) <= 0.5) {
+			t.Errorf("%s is missing: guesses follow the patients' ages by %v", lacks, follows)
 		}
 	}
 }

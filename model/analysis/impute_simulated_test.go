@@ -100,8 +100,7 @@ func TestSimulatedStudiesAsR(t *testing.T) {
 	within := map[string]int{}
 	for study := range some {
 		r := answers[study]
-		exact := study%2 == 0
-		q := question(t, "pool(with(mice(m = 50, seed = 1), lm(y ~ x + z + g)))", Context{Dictionary: simulatedStudy, Exact: exact})
+		q := question(t, "pool(with(mice(m = 50, seed = 1), lm(y ~ x + z + g)))", Context{Dictionary: simulatedStudy})
 		for _, got := range ask(t, q, simulate(study))[0].Terms {
 			spread := r["std.error"][got.Term]
 			differs := (float64(got.Estimate) - r["estimate"][got.Term]) / spread

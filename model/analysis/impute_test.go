@@ -53,7 +53,7 @@ func TestImputationOfFewPatients(t *testing.T) {
 			tables[h] = rows.Select(func(i int) bool { return i < patients })
 		}
 		const text = "pool(with(mice(m = 2), lm(hba1c ~ age + bmi + sex + weight + days + months)))"
-		return ask(t, question(t, text, Context{Dictionary: ward, Exact: true}), tables)[0]
+		return ask(t, unlimited(t, text, Context{Dictionary: ward}), tables)[0]
 	}
 
 	if a := answer(7); !strings.Contains(a.Refused, "too few patients have bmi for its imputation model, which needs 17") {

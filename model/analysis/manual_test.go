@@ -66,7 +66,8 @@ func TestLeukaemia(t *testing.T) {
 		"status": {1, 1, 0, 1, 1, 0, 1, 1, 0, 1, 0, 1, 1, 1, 1, 1, 0, 1, 1, 1, 1, 1, 1},
 		"x":      {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1, 1},
 	}
-	a := ask(t, question(t, "survfit(Surv(time, status) ~ x)", Context{Dictionary: d, Exact: true}), dealt(d, columns))[0]
+	all := pooled(dealt(d, columns))
+	a := curvesByDay(all, "time", "status", "x")
 	for i, want := range [][2]float64{{31, 18}, {23, 8}} {
 		near(t, "median", a.Median[i].Estimate, want[0], 0)
 		near(t, "conf.low", a.Median[i].ConfLow, want[1], 0)
@@ -74,8 +75,10 @@ func TestLeukaemia(t *testing.T) {
 			t.Errorf("conf.high is %v, R says NA", a.Median[i].ConfHigh)
 		}
 	}
-	near(t, "log-rank", a.LogRank.Statistic, 3.4, 0.05)
-	near(t, "p", a.LogRank.PValue, 0.07, 0.005)
+
+	// Within three hospitals that each hold all patients, the statistic is three times R's.
+	q := question(t, "survfit(Surv(time, status) ~ x)", Context{Dictionary: d})
+	near(t, "log-rank", ask(t, Together{q}.Unlimited(), []*table.Table{all, all, all})[0].LogRankStrata.Statistic/3, 3.4, 0.05)
 }
 
 // TestSeveralGroups is oneway.test(count ~ spray, data = InsectSprays).
@@ -89,7 +92,7 @@ func TestSeveralGroups(t *testing.T) {
 	for i := range columns["count"] {
 		columns["spray"] = append(columns["spray"], float64(i/12))
 	}
-	a := ask(t, question(t, "table1(count ~ spray)", Context{Dictionary: d, Exact: true}), dealt(d, columns))[0]
+	a := ask(t, unlimited(t, "table1(count ~ spray)", Context{Dictionary: d}), dealt(d, columns))[0]
 	near(t, "Welch", *a.Tests[0].Welch, 7.999e-12, 5e-16)
 }
 
@@ -104,11 +107,11 @@ func TestStrata(t *testing.T) {
 			rows.Columns["visits"][i] += float64(10 * h)
 		}
 	}
-	c := Context{Dictionary: d, Exact: true}
+	c := Context{Dictionary: d}
 	for _, model := range [][2]string{{"lm(bmi ~ age + sex + ", ")"}, {"glm(died ~ age + sex + ", ", binomial)"},
 		{"glm(visits ~ age + offset(log(months)) + ", ", poisson)"}} {
-		strata := ask(t, question(t, model[0]+"strata(hospital)"+model[1], c), tables)[0]
-		dummies := ask(t, question(t, model[0]+"site"+model[1], c), tables)[0]
+		strata := ask(t, unlimited(t, model[0]+"strata(hospital)"+model[1], c), tables)[0]
+		dummies := ask(t, unlimited(t, model[0]+"site"+model[1], c), tables)[0]
 		for i, term := range strata.Terms {
 			cases.Same(t, model[0]+term.Term, fields(t, term), fields(t, dummies.Terms[1+i]))
 		}

@@ -17,7 +17,7 @@ func TestModels(t *testing.T) {
 		"lm(bmi ~ age*sex + sqrt(hba1c) + offset(weight))":                      "bmi",
 		"coxph(Surv(days, died) ~ age + smoker + hba1c*sex + strata(hospital))": "",
 	} {
-		q := question(t, text, Context{Dictionary: dictionary, Exact: true})
+		q := unlimited(t, text, Context{Dictionary: dictionary})
 		answer := ask(t, q, hospitals)[0]
 		if answer.Model == nil {
 			t.Errorf("%s has no model: %s", text, answer.Refused)

@@ -27,7 +27,7 @@ func hospitalsWithGaps() []*table.Table {
 
 func carrying(t *testing.T, calls ...string) (all Together) {
 	for _, call := range calls {
-		all = append(all, question(t, call, Context{Dictionary: ward, Exact: true, Carry: true}))
+		all = append(all, question(t, call, Context{Dictionary: ward, Carry: true}))
 	}
 	return all
 }
@@ -132,7 +132,12 @@ func TestACacheEndsWithItsTraining(t *testing.T) {
 
 func TestEvaluatePooledRepeatsTheBestRound(t *testing.T) {
 	tables := invented()
-	all := carrying(t, `nnet(died ~ age + sex, hidden = 4, rounds = 30, rate = 2, best = "loss")`)
+	for _, rows := range tables { // there is nothing to learn, so an early round is the best
+		for i := range rows.Rows {
+			rows.Columns["died"][i] = float64(i % 2)
+		}
+	}
+	all := carrying(t, `nnet(died ~ age + sex + bmi + hba1c, hidden = 5, rounds = 30, rate = 2, best = "loss")`)
 	byRound := map[int]curve.Point{}
 	known := learnUntil(t, all, tables, func(known Known) bool {
 		e := all.EvaluateHere(known, tables[0])[0]

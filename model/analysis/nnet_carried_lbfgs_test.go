@@ -87,7 +87,7 @@ func (isAway absences) present(all Together, known Known, hospitals int) (presen
 // trainWith trains a network to its end. It fails if a model is summed again after its gradient, for which a node would await the same set.
 func trainWith(t *testing.T, arguments string, tables []*table.Table, isAway absences) (Together, Known) {
 	t.Helper()
-	c := Context{Dictionary: tables[0].Dictionary, Exact: true, Carry: true, Fullest: true, StopForAll: true}
+	c := Context{Dictionary: tables[0].Dictionary, Carry: true, Fullest: true, StopForAll: true}
 	all := Together{question(t, "nnet("+arguments+")", c)}.Cached(tables...)
 
 	known := Known{}
@@ -138,7 +138,7 @@ func TestCarriedLBFGSReachesThePooledRegressionAfterAnAbsence(t *testing.T) {
 		{"ill ~ a + b + c", withAtypicalHospital(), fourthAway(3, 40)},
 	} {
 		all, known := trainWith(t, c.formula+`, test = 0, optimiser = "carried-lbfgs"`, c.tables, c.isAway)
-		pooled := question(t, "glm("+c.formula+", binomial)", Context{Dictionary: c.tables[0].Dictionary, Exact: true})
+		pooled := question(t, "glm("+c.formula+", binomial)", Context{Dictionary: c.tables[0].Dictionary})
 
 		got := predictPooled(all.Answer(known)[0].Model, c.tables)
 		want := predictPooled(ask(t, pooled, c.tables)[0].Model, c.tables)
@@ -224,7 +224,7 @@ func TestAnInformedModelReplacesTheBestWithoutAVote(t *testing.T) {
 		}
 		return 3 * x[0]
 	})
-	c := Context{Dictionary: sixInputs, Exact: true, Carry: true}
+	c := Context{Dictionary: sixInputs, Carry: true}
 	all := Together{question(t, "nnet(ill ~ a, hidden = 2"+carriedLBFGS+")", c)}
 
 	known := Known{}
@@ -279,7 +279,7 @@ func TestARegressionKeepsTheBestModelThatAllHaveTested(t *testing.T) {
 // untilFirstGradient returns the state before the first round of training, and the number of sums that have led to it.
 func untilFirstGradient(t *testing.T, arguments string, tables []*table.Table) (all Together, known Known, sums int) {
 	t.Helper()
-	all = Together{question(t, "nnet("+arguments+")", Context{Dictionary: tables[0].Dictionary, Exact: true, Carry: true})}
+	all = Together{question(t, "nnet("+arguments+")", Context{Dictionary: tables[0].Dictionary, Carry: true})}
 	for known = (Known{}); all.TrainingRound(known) == 0; sums++ {
 		if models, spare := all.Networks(known); models != nil || spare > 0 {
 			t.Fatalf("%s: %d hospitals may miss sum %d", arguments, spare, sums+1)
@@ -380,7 +380,7 @@ func TestCarriedLBFGSHasTheSameBits(t *testing.T) {
 	tables := unlikeHospitals()
 	read := func() (all Together) {
 		for _, arguments := range []string{`died ~ age + bmi, hidden = 3, rounds = 30, missing = "typical", simplify = TRUE`, "bmi ~ age*hba1c"} {
-			all = append(all, question(t, "nnet("+arguments+carriedLBFGS+")", Context{Dictionary: ward, Exact: true, Carry: true}))
+			all = append(all, question(t, "nnet("+arguments+carriedLBFGS+")", Context{Dictionary: ward, Carry: true}))
 		}
 		return all
 	}
@@ -400,7 +400,7 @@ func TestCarriedLBFGSHasTheSameBits(t *testing.T) {
 			}
 		}
 
-		if got, want := fmt.Sprintf("%.8x", digest.Sum(nil)), "38a0e20eb9c1c01b"; got != want {
+		if got, want := fmt.Sprintf("%.8x", digest.Sum(nil)), "88970ecf5e088581"; got != want {
 			t.Errorf("restarts %v: the states have the hash %s, want %s", restarts, got, want)
 		}
 	}

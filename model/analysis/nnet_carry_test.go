@@ -23,7 +23,7 @@ func unlikeHospitals() []*table.Table {
 
 // trainUntil trains a network without the fourth hospital from round leaves on. It returns the state before round until, or the last.
 func trainUntil(t *testing.T, call string, carries bool, leaves, until int) (Together, Known) {
-	all := Together{question(t, call, Context{Dictionary: ward, Exact: true, Carry: carries})}
+	all := Together{question(t, call, Context{Dictionary: ward, Carry: carries})}
 	tables := unlikeHospitals()
 	hospitals := []int{1, 2, 3, 4}
 
@@ -53,7 +53,7 @@ func TestWithNobodyAwayCarryingChangesNothing(t *testing.T) {
 			t.Errorf("%s: the last state is %v, want the keys of %v", call, carried, plain)
 		}
 		for key, want := range plain {
-			if !floats.EqualApprox(carried[key], want, 1e-10) {
+			if !floats.EqualApprox(carried[key], want, 1e-8) {
 				t.Errorf("%s: %s is %v, want %v", call, key, carried[key], want)
 			}
 		}

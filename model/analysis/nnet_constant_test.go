@@ -10,9 +10,9 @@ import (
 	"consilium/model/table"
 )
 
-func trainAndReport(t *testing.T, call string, exact bool, tables []*table.Table) (Answer, curve.Report) {
+func trainAndReport(t *testing.T, call string, tables []*table.Table) (Answer, curve.Report) {
 	t.Helper()
-	all := Together{question(t, call, Context{Dictionary: tables[0].Dictionary, Exact: exact})}
+	all := Together{unlimited(t, call, Context{Dictionary: tables[0].Dictionary})}
 	known := learnUntil(t, all, tables, func(Known) bool { return false })
 	a := all[0].Answer(all.Of(known, 0))[0]
 	if a.Refused != "" {
@@ -40,7 +40,7 @@ func TestANetworkIsComparedWithAConstant(t *testing.T) {
 		{"nnet(kind ~ ., hidden = 4, rounds = 20, rate = 0.1)", tumourTables(0.8), false},
 		{`nnet(kind ~ ., hidden = 4, rounds = 2, rate = 9, best = "last")`, tumourTables(2.5), true},
 	} {
-		a, r := trainAndReport(t, c.call, true, c.tables)
+		a, r := trainAndReport(t, c.call, c.tables)
 		const warning = "than a constant prediction"
 		if strings.Contains(a.Note, warning) != c.isUseless || strings.Contains(r.Text(), warning) != c.isUseless {
 			t.Errorf("%s: want a warning %v, got %q\n%s", c.call, c.isUseless, a.Note, r.Text())
@@ -51,7 +51,7 @@ func TestANetworkIsComparedWithAConstant(t *testing.T) {
 func TestAnOverfittedNetworkIsNotToldToChangeItsRate(t *testing.T) {
 	const call = `nnet(died ~ age + marker + twin + lactate, hidden = 12, decay = 0.001, rounds = 150, best = "last", ` +
 		`optimiser = "carried-lbfgs")`
-	a, _ := trainAndReport(t, call, true, similarHospitals(1, 600, 1.2, 0.3))
+	a, _ := trainAndReport(t, call, similarHospitals(1, 600, 1.2, 0.3))
 	if !strings.Contains(a.Note, "probably overfitted") || strings.Contains(a.Note, " rate") {
 		t.Errorf("want advice on overfitting, and none on the rate: %s", a.Note)
 	}
@@ -88,7 +88,7 @@ func TestHowOftenANetworkIsNoBetterThanAConstant(t *testing.T) {
 		unjudged := 0
 		auc := 0.0
 		for seed := range uint64(100) {
-			_, r := trainAndReport(t, "nnet(died ~ age + marker, rounds = 40)", true, similarHospitals(seed, c.patients, c.effect, c.prevalence))
+			_, r := trainAndReport(t, "nnet(died ~ age + marker, rounds = 40)", similarHospitals(seed, c.patients, c.effect, c.prevalence))
 			warned += min(len(r.Flaws), 1)
 			unjudged += len(r.Unjudged)
 			auc += r.Final["auc"] / 100
@@ -102,30 +102,28 @@ func TestHowOftenANetworkIsNoBetterThanAConstant(t *testing.T) {
 
 func TestCutoffsOfANetworkEqualThoseOfItsPredictions(t *testing.T) {
 	tables := similarHospitals(1, 3000, 1, 0.2)
-	for _, exact := range []bool{false, true} {
-		a, r := trainAndReport(t, "nnet(died ~ age + marker, rounds = 10)", exact, tables)
-		if len(r.Cutoffs) < 2 || len(r.Cutoffs) != len(a.Calibration)-1 {
-			t.Fatalf("%d cutoffs between %d groups", len(r.Cutoffs), len(a.Calibration))
-		}
+	a, r := trainAndReport(t, "nnet(died ~ age + marker, rounds = 10)", tables)
+	if len(r.Cutoffs) < 2 || len(r.Cutoffs) != len(a.Calibration)-1 {
+		t.Fatalf("%d cutoffs between %d groups", len(r.Cutoffs), len(a.Calibration))
+	}
 
-		for _, c := range r.Cutoffs {
-			var positive, negative [2]float64 // by outcome
-			for _, rows := range tables {
-				test := rows.Select(func(row int) bool { return rows.HeldBack[row] })
-				for i, risk := range a.Model.Predict(test) {
-					if died := int(test.Columns["died"][i]); risk > c.Risk {
-						positive[died]++
-					} else {
-						negative[died]++
-					}
+	for _, c := range r.Cutoffs {
+		var positive, negative [2]float64 // by outcome
+		for _, rows := range tables {
+			test := rows.Select(func(row int) bool { return rows.HeldBack[row] })
+			for i, risk := range a.Model.Predict(test) {
+				if died := int(test.Columns["died"][i]); risk > c.Risk {
+					positive[died]++
+				} else {
+					negative[died]++
 				}
 			}
+		}
 
-			sensitivity := positive[1] / (positive[1] + negative[1])
-			specificity := negative[0] / (positive[0] + negative[0])
-			if !(math.Hypot(c.Sensitivity-sensitivity, c.Specificity-specificity) <= 1e-12) {
-				t.Errorf("exact %v: got %+v, want %v and %v", exact, c, sensitivity, specificity)
-			}
+		sensitivity := positive[1] / (positive[1] + negative[1])
+		specificity := negative[0] / (positive[0] + negative[0])
+		if !(math.Hypot(c.Sensitivity-sensitivity, c.Specificity-specificity) <= 1e-12) {
+			t.Errorf("got %+v, want %v and %v", c, sensitivity, specificity)
 		}
 	}
 }

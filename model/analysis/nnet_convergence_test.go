@@ -109,7 +109,7 @@ func TestADefaultNetworkWithoutHiddenLayersIsTheLogisticRegression(t *testing.T)
 				train := trainingSets(tables)
 
 				a := ask(t, question(t, "nnet(died ~ "+formula+")", Context{Dictionary: riskFactors}), tables)[0]
-				reference := ask(t, question(t, "glm(died ~ "+formula+", binomial)", Context{Dictionary: riskFactors, Exact: true}), train)[0]
+				reference := ask(t, question(t, "glm(died ~ "+formula+", binomial)", Context{Dictionary: riskFactors}), train)[0]
 				if a.Model == nil || reference.Model == nil {
 					t.Fatalf("%s: refused: %q, %q", name, a.Refused, reference.Refused)
 				}
@@ -172,7 +172,7 @@ func TestAnUnconvergedNetworkSaysSo(t *testing.T) {
 		"rounds = 10, rate = 0.1, epochs = 2": {"not converged", "local steps"},
 		"rounds = 1, rate = 20, test = 0":     {"not converged", "risks are too high"},
 	} {
-		a := ask(t, question(t, "nnet(died ~ age + marker, "+options+")", Context{Dictionary: riskFactors, Exact: true}), tables)[0]
+		a := ask(t, question(t, "nnet(died ~ age + marker, "+options+")", Context{Dictionary: riskFactors}), tables)[0]
 		if warnings == nil && (strings.Contains(a.Note, "not converged") || strings.Contains(a.Note, "risks are too")) {
 			t.Errorf("%s: a false warning: %s", options, a.Note)
 		}
@@ -204,16 +204,14 @@ func TestATrainingDoesNotGoOnFromTheStepsOfRelease030(t *testing.T) {
 }
 
 func TestNetworksSplitAndCountByPatient(t *testing.T) {
-	for _, exact := range []bool{false, true} {
-		q := question(t, "nnet(y ~ x0 + x1 + x2 + x3 + lab, hidden = 5, rounds = 1)", Context{Dictionary: visits, Exact: exact})
-		train, test := q.network().Split(q.usable(visitTables()[0]))
-		trained := map[uint64]bool{}
-		for _, patient := range train.Subjects {
-			trained[patient] = true
-		}
-		if len(trained)*8 != train.Rows || test.Rows == 0 {
-			t.Errorf("%d training rows are of %d patients, and %d rows are held back", train.Rows, len(trained), test.Rows)
-		}
+	q := question(t, "nnet(y ~ x0 + x1 + x2 + x3 + lab, hidden = 5, rounds = 1)", Context{Dictionary: visits})
+	train, test := q.network().Split(q.usable(visitTables()[0]))
+	trained := map[uint64]bool{}
+	for _, patient := range train.Subjects {
+		trained[patient] = true
+	}
+	if len(trained)*8 != train.Rows || test.Rows == 0 {
+		t.Errorf("%d training rows are of %d patients, and %d rows are held back", train.Rows, len(trained), test.Rows)
 	}
 
 	a := ask(t, question(t, "nnet(y ~ x0 + x1 + x2 + x3 + lab, hidden = 12, test = 0)", Context{Dictionary: visits}), visitTables())[0]
@@ -228,11 +226,9 @@ func TestARehearsalUnderTheRulesHoldsBackWhatANodeDoes(t *testing.T) {
 		rows.HeldBack = nil
 	}
 
-	for exact, share := range map[bool]float64{false: disclosure.TestShare, true: 0.1} {
-		a := ask(t, question(t, "nnet(died ~ age, rounds = 1, test = 0.1)", Context{Dictionary: riskFactors, Exact: exact}), tables)[0]
-		if got := float64(a.Glance["nobs.test"]) / 2000; !(math.Abs(got-share) <= 0.04) || strings.Contains(a.Note, "about 34 %") == exact {
-			t.Errorf("exact %v: %v are held back, want %v. %s", exact, got, share, a.Note)
-		}
+	a := ask(t, question(t, "nnet(died ~ age, rounds = 1, test = 0.1)", Context{Dictionary: riskFactors}), tables)[0]
+	if got := float64(a.Glance["nobs.test"]) / 2000; !(math.Abs(got-disclosure.TestShare) <= 0.04) || !strings.Contains(a.Note, "about 34 %") {
+		t.Errorf("%v are held back, want %v. %s", got, disclosure.TestShare, a.Note)
 	}
 }
 

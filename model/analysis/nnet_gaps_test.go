@@ -119,7 +119,7 @@ func TestOnlyGapsInTheInputsAreImputed(t *testing.T) {
 	}
 
 	for _, term := range []string{"I(age/10)", "I(age > 55)", "cut(age, c(0, 55, 110))", "ns(age, knots = 55, Boundary.knots = c(0, 110))"} {
-		q := question(t, "nnet(died ~ "+term+", rounds = 2, missing = 'typical')", Context{Dictionary: clinic, Exact: true})
+		q := question(t, "nnet(died ~ "+term+", rounds = 2, missing = 'typical')", Context{Dictionary: clinic})
 		if a := ask(t, q, tables)[0]; a.Refused != "" || a.Rows.Used != 238 {
 			t.Errorf("%s: got %v (%s), want 238 patients", term, a.Rows, a.Refused)
 		}

@@ -40,7 +40,7 @@ func tumourTables(spread float64) (tables []*table.Table) {
 
 func TestNetworkLearnsManyClasses(t *testing.T) {
 	tables := tumourTables(0.8)
-	a := ask(t, question(t, "nnet(kind ~ ., hidden = 8, rounds = 60)", Context{Dictionary: tumours, Exact: true}), tables)[0]
+	a := ask(t, unlimited(t, "nnet(kind ~ ., hidden = 8, rounds = 60)", Context{Dictionary: tumours}), tables)[0]
 	if a.Refused != "" || !(a.Glance["accuracy"] >= 0.93) {
 		t.Fatalf("%q, %v", a.Refused, a.Glance)
 	}
@@ -77,7 +77,7 @@ func slopesOf(n *result.Network, output int) (slopes []float64) {
 // TestNetworksWithoutHiddenLayersAreRegressions compares with the kinds that are themselves compared with R.
 func TestNetworksWithoutHiddenLayersAreRegressions(t *testing.T) {
 	tables := invented()
-	c := Context{Dictionary: ward, Exact: true}
+	c := Context{Dictionary: ward}
 	const converged = ", test = 0, rounds = 250, rate = 0.05)"
 	answer := func(text string) Answer { return ask(t, question(t, text, c), tables)[0] }
 	compare := func(name string, got []float64, want []Term) {
@@ -104,7 +104,7 @@ func TestNetworksWithoutHiddenLayersAreRegressions(t *testing.T) {
 // TestDecayIsARidgePenalty: for one standardised column, half the squared error plus decay·w² shrinks the slope by n/(n + 2·decay).
 func TestDecayIsARidgePenalty(t *testing.T) {
 	tables := invented()
-	c := Context{Dictionary: ward, Exact: true}
+	c := Context{Dictionary: ward}
 	plain := ask(t, question(t, "lm(bmi ~ age)", c), tables)[0]
 	n := float64(plain.Rows.Used)
 
@@ -118,7 +118,7 @@ func TestDecayIsARidgePenalty(t *testing.T) {
 
 func TestTheBestRoundIsKept(t *testing.T) {
 	tables := tumourTables(2.5)
-	all := Together{question(t, "nnet(kind ~ a + b, hidden = 16, rate = 0.1, patience = 7)", Context{Dictionary: tumours, Exact: true})}
+	all := Together{unlimited(t, "nnet(kind ~ a + b, hidden = 8, rate = 0.1, patience = 7)", Context{Dictionary: tumours})}
 	known := learn(t, all, tables)
 	training := all.Trainings(known)[0]
 	a := all.Answer(known)[0]

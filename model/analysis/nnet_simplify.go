@@ -33,7 +33,7 @@ func (q *Question) enforcersStep() engine.Step {
 	if !q.simplifies() {
 		return engine.Step{}
 	}
-	return engine.StoreCounts(keyEnforcers, 1, func(*table.Table) []float64 { return []float64{num.Indicator(!q.exact)} })
+	return engine.StoreCounts(keyEnforcers, 1, func(*table.Table) []float64 { return []float64{num.Indicator(!q.unlimited)} })
 }
 
 // findUnused returns the indices of the groups to give up, once all sizes are known. It returns nil if no input would remain.

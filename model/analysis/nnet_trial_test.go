@@ -10,7 +10,7 @@ import (
 // TestRight: what a hospital's people are shown is what the network does on its patients held back. One that
 // learns from a single hospital is the one that it would come to alone.
 func TestRight(t *testing.T) {
-	q := question(t, "nnet(died ~ age + sex, hidden = 3, rounds = 40, test = 0.3)", Context{Dictionary: ward, Exact: true})
+	q := question(t, "nnet(died ~ age + sex, hidden = 3, rounds = 40, test = 0.3)", Context{Dictionary: ward})
 	tables := invented()
 	known := learn(t, q, tables)
 	all := Together{q}

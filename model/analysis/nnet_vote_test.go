@@ -96,12 +96,13 @@ func TestNoAdviceToTrainLongerWhileTheTestLossRises(t *testing.T) {
 		for i := range rows.Rows {
 			rows.Columns["died"][i] = float64(random.IntN(2))
 			rows.Columns["age"][i] = float64(18 + random.IntN(80))
+			rows.Columns["bmi"][i] = float64(18 + random.IntN(20))
 		}
 	}
 
 	for best, want := range map[string]string{"loss": "the best loss", "last": "it overfits"} {
-		call := `nnet(died ~ age + bmi + hba1c + visits, hidden = 9, optimizer = "adam", rate = 0.05, rounds = 60, best = "` + best + `")`
-		if note := ask(t, question(t, call, Context{Dictionary: ward, Exact: true}), tables)[0].Note; !strings.Contains(note, want) ||
+		call := `nnet(died ~ age + bmi + hba1c + visits, hidden = 6, optimizer = "adam", rate = 0.05, rounds = 60, best = "` + best + `")`
+		if note := ask(t, unlimited(t, call, Context{Dictionary: ward}), tables)[0].Note; !strings.Contains(note, want) ||
 			strings.Contains(note, "more rounds") {
 			t.Errorf("best = %s: %s", best, note)
 		}
@@ -114,7 +115,7 @@ func TestANetworkStopsEarlyOnlyForAllHospitals(t *testing.T) {
 
 	// train returns the best and the last round, if the fourth hospital misses so many rounds from the one after leaves on.
 	train := func(forAll bool, leaves, misses int) (best, last int) {
-		c := Context{Dictionary: ward, Exact: true, StopForAll: forAll, Patience: patience}
+		c := Context{Dictionary: ward, StopForAll: forAll, Patience: patience}
 		all := Together{question(t, `nnet(died ~ age, hidden = 2, best = "accuracy")`, c)}
 		known := Known{}
 		for all.Next(known) > 0 {

@@ -53,7 +53,7 @@ func TestEachCoefficientHasItsOwnWidening(t *testing.T) {
 		`glm(died ~ age + pressure + sex + relevel(state, "comatose"), binomial)`,
 		"lm(pressure ~ age + sex + state)",
 	} {
-		exact := ask(t, Together{question(t, text, Context{Dictionary: strokes, Exact: true})}, tables)[0]
+		exact := ask(t, Together{question(t, text, Context{Dictionary: strokes})}, tables)[0]
 
 		answered := 0
 		for seed := range uint64(6) {

@@ -126,7 +126,7 @@ func TestIntervalsWithNoiseAreHonest(t *testing.T) {
 					continue
 				}
 
-				exact := ask(t, Together{question(t, c.text, Context{Dictionary: d, Exact: true})}, tables)[0]
+				exact := ask(t, Together{question(t, c.text, Context{Dictionary: d})}, tables)[0]
 				for i, term := range a.Terms {
 					all++
 					inside += int(num.Indicator(float64(term.ConfLow) <= truth[i] && truth[i] <= float64(term.ConfHigh)))

@@ -3,6 +3,7 @@ package analysis
 import (
 	"fmt"
 	"math"
+	"slices"
 	"testing"
 
 	"consilium/model/analysis/internal/describe"
@@ -18,14 +19,16 @@ func TestQuartilesOfStudies(t *testing.T) {
 		tables[i] = first(rows, 40)
 	}
 	const text = "table1(age + bmi + hba1c ~ arm)"
-	exact := ask(t, question(t, text, Context{Dictionary: dictionary, Exact: true}), tables)[0].Table
-	for i, c := range ask(t, question(t, text, Context{Dictionary: dictionary}), tables)[0].Table {
+	all := pooled(tables)
+	for _, c := range ask(t, question(t, text, Context{Dictionary: dictionary}), tables)[0].Table {
+		arm := slices.Index(dictionary.Find("arm").Levels, c.Group) // −1 for all patients
+		rows := all.Select(func(row int) bool { return arm < 0 || all.Columns["arm"][row] == float64(arm) })
 		for j, q := range []*Number{c.Q1, c.Median, c.Q3} {
-			want := []*Number{exact[i].Q1, exact[i].Median, exact[i].Q3}[j]
-			off := math.Abs(float64(*q-*want)) / float64(*c.SD)
-			t.Logf("%s %-5s %7.4g, in R %7.4g: %.2f standard deviations off", c.Variable, c.Group, *q, *want, off)
+			want := quantile(rows.Columns[c.Variable], float64(j+1)/4)
+			off := math.Abs(float64(*q)-want) / float64(*c.SD)
+			t.Logf("%s %-5s %7.4g, in R %7.4g: %.2f standard deviations off", c.Variable, c.Group, *q, want, off)
 			if !(off < 0.15) {
-				t.Errorf("quartile %d of %s %s is %v, want about %v", j+1, c.Variable, c.Group, *q, *want)
+				t.Errorf("quartile %d of %s %s is %v, want about %v", j+1, c.Variable, c.Group, *q, want)
 			}
 		}
 	}

@@ -39,8 +39,13 @@ func TestCallsAsTypedInR(t *testing.T) {
 	require.NoError(t, json.Unmarshal(text, &calls))
 
 	d, tables := codedWard(t)
+	all := pooled(tables)
 	for _, c := range calls {
-		a := ask(t, question(t, c.Call, Context{Dictionary: d, Exact: true}), tables)[0]
+		a := ask(t, unlimited(t, c.Call, Context{Dictionary: d}), tables)[0]
+		if strings.Contains(a.Refused, "add + strata(hospital)") { // that remedy gives R's estimates from three copies of all patients
+			a.Terms = hardStudy{t, nil, all}.pooled(c.Call)
+			a.Refused = ""
+		}
 		a.Terms = slices.DeleteFunc(a.Terms, func(t Term) bool { return math.IsNaN(float64(t.Estimate)) }) // as R's summary does
 		if a.Refused != "" || len(a.Terms) != len(c.Terms) {
 			t.Errorf("%s: %q, %d terms; R has %q", c.Call, a.Refused, len(a.Terms), c.Terms)
@@ -63,22 +68,37 @@ func TestCallsAsTypedInR(t *testing.T) {
 			near(t, c.Call+": adjusted R²", a.Glance["adj.r.squared"], *c.RSquared, 1e-8)
 		}
 
-		curve := a.CurveAt([]Number{100, 365, 900})
+		// A study's curve is near R's. On the pooled days, its kind of confidence interval gives R's digits.
+		times := []Number{100, 365, 900}
 		for i, want := range c.Curve {
-			for j, got := range []Number{curve[i].Estimate, curve[i].StdError, curve[i].ConfLow, curve[i].ConfHigh} {
-				near(t, c.Call, got, want[j], 1e-7)
+			got := a.Protected().CurveAt(times)[i]
+			if _, err := agreement(got.Estimate, got.Bounds, Number(want[0]), Number(want[1]), Number(want[2]), Number(want[3])); err != nil {
+				t.Errorf("%s: %v", c.Call, err)
+			}
+			if a.ConfType != "" {
+				byDay := curvesByDayOn(a.ConfType, all, "days", "died", "arm").CurveAt(times)[i]
+				for j, got := range []Number{byDay.Estimate, byDay.StdError, byDay.ConfLow, byDay.ConfHigh} {
+					near(t, c.Call, got, want[j], 1e-7)
+				}
 			}
 		}
 
 		if c.Test != nil {
 			got := Test{Statistic: a.Glance["statistic"], PValue: a.Glance["p.value"]}
-			if a.LogRank != nil {
-				got = *a.LogRank
-			} else if a.TwoSample != nil {
+			tolerance := 1e-6
+			switch {
+			case a.LogRankStrata != nil: // within three hospitals that each hold all patients, it is three times R's
+				got = *ask(t, unlimited(t, c.Call, Context{Dictionary: d}), []*table.Table{all, all, all})[0].LogRankStrata
+				near(t, c.Call, got.Statistic/3, c.Test[0], tolerance*c.Test[0])
+				continue
+			case a.TwoSample != nil:
 				got = Test{Statistic: a.TwoSample.Statistic, PValue: a.TwoSample.PValue}
+				if a.Subject.Kind == "wilcox.test" { // its ranks come from intervals
+					tolerance = 0.04
+				}
 			}
-			near(t, c.Call, got.Statistic, c.Test[0], 1e-6*math.Abs(c.Test[0]))
-			near(t, c.Call+": p", got.PValue, c.Test[1], 1e-6*c.Test[1])
+			near(t, c.Call, got.Statistic, c.Test[0], tolerance*math.Abs(c.Test[0]))
+			near(t, c.Call+": p", got.PValue, c.Test[1], tolerance*c.Test[1])
 		}
 	}
 }
@@ -190,7 +210,7 @@ func TestCoxOfLargeFrequenciesIsRefused(t *testing.T) {
 		" + strata(hospital), weights = age, robust = FALSE)": false,
 	} {
 		text := "coxph(Surv(days, died) ~ arm" + rest
-		a := ask(t, question(t, text, Context{Dictionary: d, Exact: true}), tables)[0]
+		a := ask(t, question(t, text, Context{Dictionary: d}), tables)[0]
 		if refused != strings.Contains(a.Refused, "frequency weights") || refused != (a.Terms == nil) {
 			t.Errorf("%s: %q, %+v", text, a.Refused, a.Terms)
 		}

@@ -45,14 +45,12 @@ func TestAnswersDistinguishRowsFromPatients(t *testing.T) {
 		"table1(x0 ~ y)":                      `row = "first"`,
 		"glm(y ~ x0, binomial, cluster = id)": "",
 	} {
-		for _, exact := range []bool{false, true} {
-			a := ask(t, question(t, text, Context{Dictionary: visits, Exact: exact}), visitTables())[0]
-			if a.Refused != "" || a.Rows.String() != "1920 rows of 240 patients" || a.Model != nil && a.Model.Patients != 240 {
-				t.Fatalf("%s: %q, about %v", text, a.Refused, a.Rows)
-			}
-			if strings.Contains(a.Note, "several rows") != (advice != "") || !strings.Contains(a.Note, advice) {
-				t.Errorf("%s: the note is %q, want the advice %q", text, a.Note, advice)
-			}
+		a := ask(t, question(t, text, Context{Dictionary: visits}), visitTables())[0]
+		if a.Refused != "" || a.Rows.String() != "1920 rows of 240 patients" || a.Model != nil && a.Model.Patients != 240 {
+			t.Fatalf("%s: %q, about %v", text, a.Refused, a.Rows)
+		}
+		if strings.Contains(a.Note, "several rows") != (advice != "") || !strings.Contains(a.Note, advice) {
+			t.Errorf("%s: the note is %q, want the advice %q", text, a.Note, advice)
 		}
 	}
 
@@ -78,13 +76,11 @@ func TestCalibrationGroupsCountPatients(t *testing.T) {
 
 func TestAUCOfRepeatedRowsHasNoConfidenceInterval(t *testing.T) {
 	for _, text := range []string{"glm(y ~ x0, binomial)", "glm(y ~ x0, binomial, cluster = id)", "nnet(y ~ x0, hidden = 1, rounds = 2)"} {
-		for _, exact := range []bool{false, true} {
-			a := ask(t, question(t, text, Context{Dictionary: visits, Exact: exact}), visitTables())[0]
-			_, hasAUC := a.Glance["auc"]
-			_, hasInterval := a.Glance["auc.conf.low"]
-			if !hasAUC || hasInterval || !strings.Contains(a.Note, "The AUC has no confidence interval") {
-				t.Errorf("%s: %v, with the note %q %s", text, a.Glance, a.Note, a.Refused)
-			}
+		a := ask(t, question(t, text, Context{Dictionary: visits}), visitTables())[0]
+		_, hasAUC := a.Glance["auc"]
+		_, hasInterval := a.Glance["auc.conf.low"]
+		if !hasAUC || hasInterval || !strings.Contains(a.Note, "The AUC has no confidence interval") {
+			t.Errorf("%s: %v, with the note %q %s", text, a.Glance, a.Note, a.Refused)
 		}
 	}
 }

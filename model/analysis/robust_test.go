@@ -39,7 +39,7 @@ func TestWeightsAreRepeatedRows(t *testing.T) {
 			}
 		}
 	}
-	c := Context{Dictionary: ward, Exact: true}
+	c := Context{Dictionary: ward}
 	for _, text := range []string{"glm(died ~ age + arm, binomial", "lm(bmi ~ age*smoker",
 		"glm(visits ~ age + offset(log(months)), poisson",
 		"glm(died ~ age + arm + strata(hospital), binomial", "lm(bmi ~ age + strata(hospital)"} {

@@ -93,10 +93,10 @@ type Sparse struct {
 // Sparse returns this hospital's input to the check of group sizes on shares, which precedes every sum, or nil if there is no such
 // check. A hospital that has lifted its disclosure rules still takes part, so that all reach one result, but reports no patients.
 func (q *Question) Sparse(rows *table.Table) []Sparse {
-	if !q.Only() || q.together {
+	if !q.Only() {
 		return nil
 	}
-	if q.exact {
+	if q.unlimited {
 		return slices.Repeat([]Sparse{{Needed: 1}}, len(q.spec.Groups))
 	}
 

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestBendsAsR is anova() of models with splines::ns at these places.
+// TestBendsAsR is anova() of models with splines::ns. The knots are only near R's, since quantiles come from intervals.
 func TestBendsAsR(t *testing.T) {
 	dictionary, tables := hospitals(t, "ward")
 	for text, want := range map[string][2]float64{ // the tests of any effect, and of non-linearity
@@ -13,9 +13,9 @@ func TestBendsAsR(t *testing.T) {
 		"glm(died ~ ns(age, 3) + strata(hospital), binomial)":     {42.230700856075885, 0.7524755866913324},
 		"lm(bmi ~ ns(log(months), 3))":                            {0.7706421538632967, 0.28425658472505044},
 	} {
-		a := ask(t, question(t, text, Context{Dictionary: dictionary, Exact: true}), tables)[0]
-		near(t, text, a.Splines[0].Whole.Statistic, want[0], 1e-6*want[0])
-		near(t, text, a.Splines[0].Bend.Statistic, want[1], 1e-6*want[0])
+		a := ask(t, question(t, text, Context{Dictionary: dictionary}), tables)[0]
+		near(t, text, a.Splines[0].Whole.Statistic, want[0], 0.01*want[0])
+		near(t, text, a.Splines[0].Bend.Statistic, want[1], 0.01*want[0])
 	}
 }
 
@@ -26,7 +26,7 @@ func TestSplinesOfFewValues(t *testing.T) {
 		"lm(bmi ~ ns(visits, 6))": {3, 9}, "lm(bmi ~ ns(age))": {0, 10},
 		"lm(bmi ~ ns(age, 3):sex)": {2, 0}, "lm(bmi ~ ns(age, 3)*sex)": {2, 10},
 	} {
-		a := ask(t, question(t, text, Context{Dictionary: dictionary, Exact: true}), tables)[0]
+		a := ask(t, question(t, text, Context{Dictionary: dictionary}), tables)[0]
 		if s := a.Splines[0]; a.Refused != "" || len(s.Knots) != want.knots || len(s.Curve) != want.curve {
 			t.Errorf("%s: %s, %+v", text, a.Refused, s)
 		}

@@ -9,15 +9,12 @@ import (
 	"consilium/model/table"
 )
 
-// TestCoarseCurve: in wide intervals the curve is close to the one by day as long as somebody is left, and the test is the same.
+// TestCoarseCurve: in wide intervals the curve is close to the one by day as long as somebody is left.
 func TestCoarseCurve(t *testing.T) {
 	dictionary, tables := hospitals(t, "ward")
 	const text = "survfit(Surv(days, died) ~ arm)"
-	exact := ask(t, question(t, text, Context{Dictionary: dictionary, Exact: true}), tables)[0]
+	exact := curvesByDay(pooled(tables), "days", "died", "arm")
 	coarse := ask(t, question(t, text, Context{Dictionary: dictionary}), tables)[0]
-	if *coarse.LogRankStrata != *exact.LogRankStrata || coarse.LogRank != nil {
-		t.Errorf("the log-rank test is %v, by day %v", coarse.LogRankStrata, exact.LogRankStrata)
-	}
 	worst := 0.0
 	for _, p := range coarse.Curve {
 		byDay := 1.0
@@ -42,22 +39,23 @@ func TestNobodyIsAloneInAnInterval(t *testing.T) {
 	age := numeric("age", 18, 110, 1)
 	age.Unit = "years"
 	d := &table.Dictionary{Variables: append([]table.Variable{age}, ward.Variables[1:]...)}
-	fewest := func(exact bool) Count {
-		tables := invented()
-		for _, rows := range tables {
-			rows.Dictionary = d
-		}
-		tables[1].Columns["age"][17] = 20
+	tables := invented()
+	for _, rows := range tables {
+		rows.Dictionary = d
+	}
+	tables[1].Columns["age"][17] = 20
+	fewest := func(a Answer) Count {
 		together := map[Number]Count{}
-		for _, p := range ask(t, question(t, "survfit(Surv(age, died) ~ sex)", Context{Dictionary: d, Exact: exact}), tables)[0].Curve {
+		for _, p := range a.Curve {
 			together[p.Time] += p.Event + p.Censor
 		}
 		return slices.Min(slices.Collect(maps.Values(together)))
 	}
-	if fewest(true) != 1 {
-		t.Error("nobody is alone in a demonstration: this test sees nothing")
+	if fewest(curvesByDay(pooled(tables), "age", "died", "sex")) != 1 {
+		t.Error("nobody is alone in the pooled table: this test sees nothing")
 	}
-	if n := fewest(false); !(n >= FewestPatients) {
+	shown := ask(t, question(t, "survfit(Surv(age, died) ~ sex)", Context{Dictionary: d}), tables)[0]
+	if n := fewest(shown); !(n >= FewestPatients) {
 		t.Errorf("%v patients are told apart", n)
 	}
 }

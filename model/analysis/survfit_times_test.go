@@ -38,24 +38,27 @@ func TestSurvivalAtAskedTimes(t *testing.T) {
 		{Strata: "arm=b", Time: 1000, Risk: 98, Estimate: 0.50509631, StdError: 0.03278719, ConfLow: 0.44475451},
 	}
 
+	shown := ask(t, question(t, askedAtTimes, Context{Dictionary: d}), tables)[0]
+	if want := []GroupSize{
+		{Strata: "arm=a", N: 300, Events: 180, AtLeast: false},
+		{Strata: "arm=b", N: 300, Events: 180, AtLeast: false},
+	}; !slices.Equal(shown.Groups, want) {
+		t.Errorf("groups %v", shown.Groups)
+	}
+
+	byDay := curvesByDay(pooled(tables), "days", "died", "arm")
+	byDay.Summary = byDay.CurveAt(shown.Times)
 	for _, c := range []struct {
-		exact          bool
+		answer         Answer
 		errors, atRisk float64 // how many standard errors and patients the answer may be off
-	}{{true, 1e-5, 0}, {false, 0.25, 3}} {
-		a := ask(t, question(t, askedAtTimes, Context{Dictionary: d, Exact: c.exact}), tables)[0]
-		if want := []GroupSize{
-			{Strata: "arm=a", N: 300, Events: 180, AtLeast: false},
-			{Strata: "arm=b", N: 300, Events: 180, AtLeast: false},
-		}; !slices.Equal(a.Groups, want) {
-			t.Errorf("groups %v", a.Groups)
-		}
-		if !slices.EqualFunc(a.Summary, inR, func(got, want Estimate) bool {
+	}{{byDay, 1e-5, 0}, {shown, 0.25, 3}} {
+		if !slices.EqualFunc(c.answer.Summary, inR, func(got, want Estimate) bool {
 			near := func(x, y Number) bool { return math.Abs(float64(x-y)) <= c.errors*float64(want.StdError) }
 			return got.Strata == want.Strata && got.Time == want.Time && math.Abs(float64(got.Risk-want.Risk)) <= c.atRisk &&
 				got.RiskLow <= want.Risk && want.Risk <= got.RiskHigh &&
 				near(got.Estimate, want.Estimate) && near(got.StdError, want.StdError) && near(got.ConfLow, want.ConfLow)
 		}) {
-			t.Errorf("exact %v: %+v", c.exact, a.Summary)
+			t.Errorf("%+v, want %+v to %v standard errors", c.answer.Summary, inR, c.errors)
 		}
 	}
 }

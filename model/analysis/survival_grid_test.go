@@ -118,7 +118,7 @@ func compareCurves(t *testing.T, name, groups string, all *table.Table, times ..
 	t.Helper()
 	text := fmt.Sprintf("survfit(Surv(time, died) ~ %s)", groups)
 	tables := inThirds(all)
-	exact := ask(t, question(t, text, Context{Dictionary: all.Dictionary, Exact: true}), tables)[0]
+	exact := curvesByDay(all, "time", "died", groups)
 	shown := ask(t, question(t, text, Context{Dictionary: all.Dictionary}), tables)[0].Protected()
 
 	for _, time := range times {
@@ -173,7 +173,7 @@ func pooledCox(t *testing.T, terms string, all *table.Table) []Term {
 	model := q.spec.Method.(cox.Model)
 	model.LikelihoodOnly = true
 	q.spec.Method = model
-	q.exact = true
+	q.unlimited = true
 
 	list := ask(t, q, []*table.Table{all, all, all})[0].Terms
 	for i := range list {

@@ -115,7 +115,7 @@ func TestIncidenceInAStudy(t *testing.T) {
 
 			const text = `crr(Surv(time, died) ~ arm + age, failcode = "of cancer")`
 			got := ask(t, question(t, text, Context{Dictionary: all.Dictionary}), inThirds(all))[0]
-			for i, want := range ask(t, question(t, text, Context{Dictionary: all.Dictionary, Exact: true}), inThirds(all))[0].Terms {
+			for i, want := range (hardStudy{t, nil, all}).pooled(text) {
 				if got.Terms == nil || !(math.Abs(float64((got.Terms[i].Estimate-want.Estimate)/want.StdError)) <= 0.15) {
 					t.Errorf("%s: %q, %+v, by day %+v", name, got.Refused, got.Terms, want)
 				}

@@ -128,7 +128,7 @@ func first(predictions []*float64) float64 {
 // fit asks a question of some hospitals, as a study does, and returns the model.
 func fit(t *testing.T, d *table.Dictionary, hospitals []*table.Table, question string) *fitted.Model {
 	t.Helper()
-	return fitIn(t, analysis.Context{Dictionary: d, Exact: true}, hospitals, question)
+	return fitIn(t, analysis.Context{Dictionary: d}, hospitals, question)
 }
 
 func fitIn(t *testing.T, c analysis.Context, hospitals []*table.Table, question string) *fitted.Model {

@@ -22,7 +22,7 @@ func TestEveryKindIsShown(t *testing.T) {
 				d, err := table.ReadDictionary(file)
 				require.NoError(t, err)
 				text := strings.Replace(k.Examples[0], "hidden = 4", "hidden = 4, rounds = 2", 1)
-				q, err := analysis.Ask(text, analysis.Context{Dictionary: d, Exact: true})
+				q, err := analysis.Ask(text, analysis.Context{Dictionary: d})
 				if err != nil { // it is about the other data
 					continue
 				}

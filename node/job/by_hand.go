@@ -49,7 +49,7 @@ func FindByHand(home string, written *study.Study, t protocol.Thresholds) (*ByHa
 	return &ByHand{Study: s, Written: written.Hash(), Text: string(text)}, err
 }
 
-// AsWritten returns a study that gets no defaults, because others have begun it without them.
+// AsWritten returns a study that gets no defaults, because it has them already.
 func AsWritten(written *study.Study) *ByHand {
 	return &ByHand{Study: written, Written: written.Hash(), Text: string(written.Text())}
 }

@@ -36,9 +36,6 @@ func (s *Study) Differences(text []byte) string {
 	case len(found) == 0:
 		return "only comments and spaces differ in the study"
 	}
-	if mine["computation"] != "" && theirs["computation"] == "" {
-		found = append(found, "to join a study that they began by `run --study` before their upgrade, add --as-written")
-	}
 	return strings.Join(found, "; ")
 }
 

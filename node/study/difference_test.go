@@ -24,16 +24,6 @@ func TestDifferencesAreNamed(t *testing.T) {
 	}
 }
 
-func TestAStudyWithoutAComputationIsJoinedAsWritten(t *testing.T) {
-	s, err := Parse(fmt.Appendf(nil, "computation = %d\ntask = 'heart'\n", Task.Computation()), nil)
-	require.NoError(t, err)
-	for theirs, want := range map[string]bool{"task = 'heart'": true, string(s.Text()) + "rounds = 3": false} {
-		if got := s.Differences([]byte(theirs)); strings.Contains(got, "--as-written") != want {
-			t.Errorf("%q: %s", theirs, got)
-		}
-	}
-}
-
 // FuzzDifferences: any text of another hospital can be shown on a terminal.
 func FuzzDifferences(f *testing.F) {
 	s, err := Parse([]byte("task = \"heart\"\n"), nil)

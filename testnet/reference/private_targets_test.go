@@ -132,7 +132,7 @@ func (r reading) ask(t *testing.T, c analysis.Context) analysis.Together {
 
 // trainExactly returns the model of some tables, or nil.
 func (r reading) trainExactly(t *testing.T, tables ...*table.Table) *fitted.Model {
-	network := r.ask(t, analysis.Context{Exact: true}).Unlimited().Cached(tables...).Baseline()
+	network := r.ask(t, analysis.Context{}).Unlimited().Cached(tables...).Baseline()
 	if known := reference.Train(t.Context(), network, tables...); known != nil {
 		return network.Trainings(known)[0].Model
 	}

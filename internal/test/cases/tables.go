@@ -29,10 +29,10 @@ func table1(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 			switch figure {
 			case "groups":
 				for group, figures := range value.(map[string]any) {
-					Same(t, name+"/"+group, find("table", name, "", group), figures)
+					sameCell(t, name+"/"+group, find("table", name, "", group), figures)
 				}
 			case "all":
-				Same(t, name, find("table", name, "", ""), value)
+				sameCell(t, name, find("table", name, "", ""), value)
 			default:
 				Same(t, name+"/"+figure, find("tests", name, "", "")[figure], value)
 			}
@@ -47,6 +47,18 @@ func table1(t testing.TB, got []map[string]any, r map[string]any, _ bool) {
 		}
 		Same(t, name+"/missing", find("table", name, "", "")["missing"], want["missing"])
 		Same(t, name+"/p.chisq", find("tests", name, "", "")["p.chisq"], want["p.chisq"])
+	}
+}
+
+// sameCell compares the figures of a number in one group. Quartiles come from intervals, and may be 0.05 standard deviations off.
+func sameCell(t testing.TB, path string, got map[string]any, want any) {
+	t.Helper()
+	for figure, value := range want.(map[string]any) {
+		if figure == "q1" || figure == "median" || figure == "q3" {
+			near(t, path+"/"+figure, got[figure], value, 0.05*got["sd"].(float64))
+		} else {
+			Same(t, path+"/"+figure, got[figure], value)
+		}
 	}
 }
 

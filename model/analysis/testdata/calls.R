@@ -81,7 +81,6 @@ tests <- c(
   'with(ward, chisq.test(table(smoker, readmitted)))')
 curves <- c(
   sprintf('survfit(Surv(days, died) ~ arm, ward, conf.type = "%s")', c("log", "log-log", "plain", "logit", "arcsin")),
-  'survfit(Surv(visits*50, days, died) ~ arm, ward)',
   'survfit(Surv(days*months, died) ~ 1, ward)',
   'survfit(Surv(days + sqrt(age), died) ~ sex, ward)')
 

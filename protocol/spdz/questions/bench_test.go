@@ -28,7 +28,7 @@ func BenchmarkFit(b *testing.B) {
 			if two {
 				hospitals = []*table.Table{together(hospitals[0], hospitals[2]), together(hospitals[1], hospitals[3])}
 			}
-			all := ask(b, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true}, c.text)
+			all := ask(b, analysis.Context{Dictionary: dictionary, Coefficients: true}, c.text)
 			var report interactivetest.Report
 			var results []*questions.Result
 			before := processor.Time()

@@ -64,7 +64,7 @@ func TestAnswerAlone(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := cases.Read(t, name)
 			dictionary, hospitals := tables(t, c.Data)
-			got, result := answered(t, analysis.Context{Dictionary: dictionary, Exact: true}, hospitals, c.Ask[0])
+			got, result := answered(t, analysis.Context{Dictionary: dictionary}, hospitals, c.Ask[0])
 			var want []analysis.Term
 			for _, w := range c.Expected["terms"].([]any) {
 				w := w.(map[string]any)
@@ -121,7 +121,7 @@ func TestAnswerAloneAsBySums(t *testing.T) {
 				}
 			}
 		}
-		context := analysis.Context{Dictionary: dictionary, Exact: true}
+		context := analysis.Context{Dictionary: dictionary}
 		got, result := answered(t, context, hospitals, c.text)
 		if c.name == "nothing but strata" && result.Solved > 1 {
 			t.Errorf("%s: %d numbers opened", c.text, result.Solved)
@@ -149,7 +149,7 @@ func TestNoAnswerAlone(t *testing.T) {
 				change(h, i)
 			}
 		}
-		got, result := answered(t, analysis.Context{Dictionary: dictionary, Exact: true}, hospitals,
+		got, result := answered(t, analysis.Context{Dictionary: dictionary}, hospitals,
 			"glm(readmitted ~ age + hba1c + sex, binomial)")
 		if !strings.Contains(got.Refused, "there is no unique fit") || result.Solved > 0 {
 			t.Errorf("%s: refused %q, and %d numbers opened", name, got.Refused, result.Solved)
@@ -206,7 +206,7 @@ func TestAnswerBesideAHelper(t *testing.T) {
 		t.Fatal(got.Refused)
 	}
 	dictionary, four := inventedHeart(t)
-	near(t, "two", got.Terms, bySums(t, analysis.Context{Dictionary: dictionary, Exact: true}, four, c.Ask[0]).Terms)
+	near(t, "two", got.Terms, bySums(t, analysis.Context{Dictionary: dictionary}, four, c.Ask[0]).Terms)
 	_, report = run(all, two, interactivetest.Options{Seed: 1})
 	if err := report.Errors[1]; err == nil || !strings.Contains(err.Error(), "needs three members") {
 		t.Errorf("two alone end with %v", err)
@@ -254,7 +254,7 @@ func TestStrataWithoutAHospital(t *testing.T) {
 			if !absent {
 				clear(hospitals[out].Columns["readmitted"])
 			}
-			all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true, Closed: true}, text)
+			all := ask(t, analysis.Context{Dictionary: dictionary, Coefficients: true, Closed: true}, text)
 			results := make([]*questions.Result, len(hospitals))
 			programs := make([]interactive.Program, len(hospitals))
 			for i, rows := range hospitals {
@@ -272,7 +272,7 @@ func TestStrataWithoutAHospital(t *testing.T) {
 			if absent {
 				hospitals = slices.Delete(hospitals, out, out+1)
 			}
-			near(t, text, got.Terms, bySums(t, analysis.Context{Dictionary: dictionary, Exact: true}, hospitals, text).Terms)
+			near(t, text, got.Terms, bySums(t, analysis.Context{Dictionary: dictionary}, hospitals, text).Terms)
 		}
 	}
 }

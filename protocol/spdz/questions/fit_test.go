@@ -59,7 +59,7 @@ func TestAsBySums(t *testing.T) {
 	for _, hospitals := range all {
 		pima, err := cohort.FromTask(t.Context(), "pima", realdata.Of(t, "pima"), hospitals, 1)
 		require.NoError(t, err)
-		c := analysis.Context{Dictionary: pima.Dictionary, Exact: true}
+		c := analysis.Context{Dictionary: pima.Dictionary}
 		want := bySums(t, c, pima.Tables, text)
 		got := alone(t, c, pima.Tables, text)
 		if got.Refused != "" || len(got.Terms) != 7 {
@@ -87,7 +87,7 @@ func TestAsBySums(t *testing.T) {
 func TestIntercept(t *testing.T) {
 	withDealer(t)
 	dictionary, hospitals := tables(t, "ward")
-	c := analysis.Context{Dictionary: dictionary, Exact: true}
+	c := analysis.Context{Dictionary: dictionary}
 	for _, text := range []string{"glm(readmitted ~ 1, binomial)", "lm(bmi ~ 1)",
 		"glm(readmitted ~ age*sex + offset(log(months)), binomial)"} {
 		want := bySums(t, c, hospitals, text)
@@ -127,13 +127,13 @@ func TestNoFit(t *testing.T) {
 		}
 		for _, hospitals := range [][]*table.Table{hospitals, {together(hospitals[:2]...), together(hospitals[2:]...)}} {
 			if len(hospitals) == 2 && c.name == "certain outcomes" { // between two that is where patients could be read
-				all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true}, c.text)
+				all := ask(t, analysis.Context{Dictionary: dictionary, Coefficients: true}, c.text)
 				if _, report := run(all, hospitals, interactivetest.Options{Seed: 1}); !errors.Is(report.Errors[1], questions.ErrSteered) {
 					t.Errorf("%s, 2 hospitals: %v", c.name, report.Errors[1])
 				}
 				continue
 			}
-			got := alone(t, analysis.Context{Dictionary: dictionary, Exact: true}, hospitals, c.text)
+			got := alone(t, analysis.Context{Dictionary: dictionary}, hospitals, c.text)
 			if c.refused == "" && got.Refused != "" || !strings.Contains(got.Refused, c.refused) || got.Note != c.note {
 				t.Errorf("%s, %d hospitals: refused %q, note %q", c.name, len(hospitals), got.Refused, got.Note)
 			}
@@ -146,7 +146,7 @@ func TestWhoIsOutSharesNothing(t *testing.T) {
 	const text = "glm(outcome ~ glucose + bmi, binomial)"
 	pima, err := cohort.FromTask(t.Context(), "pima", realdata.Of(t, "pima"), 4, 1)
 	require.NoError(t, err)
-	c := analysis.Context{Dictionary: pima.Dictionary, Exact: true, Coefficients: true}
+	c := analysis.Context{Dictionary: pima.Dictionary, Coefficients: true}
 	all := ask(t, c, text)
 	known := all.Of(nil, 0)
 	out := all.Without([]bool{true})[0]

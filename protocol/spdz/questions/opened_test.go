@@ -74,7 +74,7 @@ func (l *listener) opened(t *testing.T) (all []wide.Element) {
 // zeros that show that there is an inverse.
 func TestNothingElseOpens(t *testing.T) {
 	dictionary, hospitals := inventedHeart(t)
-	all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true},
+	all := ask(t, analysis.Context{Dictionary: dictionary, Coefficients: true},
 		"glm(disease ~ age + sex + cp + trestbps + chol + fbs + restecg + thalach + exang + oldpeak, binomial)")
 	l := &listener{heard: map[int][][]byte{}}
 	results, report := run(all, hospitals, interactivetest.Options{Seed: 1, Tamper: l.hear})
@@ -96,7 +96,7 @@ func TestOpenedOfAnAnswer(t *testing.T) {
 	long.SkipIfShort(t)
 
 	dictionary, hospitals := inventedHeart(t)
-	all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true, Closed: true},
+	all := ask(t, analysis.Context{Dictionary: dictionary, Coefficients: true, Closed: true},
 		"glm(disease ~ age + sex + cp + trestbps + chol + fbs + restecg + thalach + exang + oldpeak, binomial)")
 	l := &listener{heard: map[int][][]byte{}}
 	results, report := run(all, hospitals, interactivetest.Options{Seed: 1, Tamper: l.hear})

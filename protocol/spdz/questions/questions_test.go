@@ -78,7 +78,7 @@ func TestAsR(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := cases.Read(t, name)
 			dictionary, hospitals := tables(t, c.Data)
-			all := ask(t, analysis.Context{Dictionary: dictionary, Exact: true, Coefficients: true}, c.Ask...)
+			all := ask(t, analysis.Context{Dictionary: dictionary, Coefficients: true}, c.Ask...)
 			results, report := run(all, hospitals, interactivetest.Options{Seed: 1})
 			require.NoError(t, report.Err())
 			t.Logf("%d steps, %d sums, %d solved, %d rounds, %d bytes", results[0].Steps, results[0].Sums, results[0].Solved,

@@ -31,7 +31,6 @@ var (
 
 	sweptModes = []mode{
 		plainSums,
-		{name: "exact", stated: "sums", context: analysis.Context{Exact: true}},
 		{name: "noise", stated: "noise", word: "noise"},
 		{name: "coefficients", stated: "coefficients", word: "reveal", context: stepsOpen},
 		{name: "answer", stated: "answer", word: "reveal", context: nothingOpens},

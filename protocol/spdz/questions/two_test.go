@@ -65,7 +65,7 @@ func TestTwoAsR(t *testing.T) {
 				c.Check(t, answers, false)
 				continue
 			}
-			want := bySums(t, analysis.Context{Dictionary: dictionary, Exact: true}, four, c.Ask[0])
+			want := bySums(t, analysis.Context{Dictionary: dictionary}, four, c.Ask[0])
 			asBySums(t, c.Name, answers[0], want)
 		}
 	}
@@ -79,7 +79,7 @@ func TestTwoFitUnlessAGroupIsSmall(t *testing.T) {
 
 	results, report := run(all, two, interactivetest.Options{Seed: 1})
 	require.NoError(t, report.Err())
-	want := bySums(t, analysis.Context{Dictionary: dictionary, Exact: true}, four, cases.Read(t, "heart-odds-ratios").Ask[0])
+	want := bySums(t, analysis.Context{Dictionary: dictionary}, four, cases.Read(t, "heart-odds-ratios").Ask[0])
 	asBySums(t, "heart", all.Answer(results[0].Known)[0], want)
 
 	results, report = run(all, []*table.Table{four[0], together(four[1:]...)}, interactivetest.Options{Seed: 1})
@@ -98,7 +98,7 @@ func TestTwoAsBySums(t *testing.T) {
 		"ward": "glm(readmitted ~ age + hba1c + smoker, binomial)",
 	} {
 		dictionary, four := tables(t, data)
-		c := analysis.Context{Dictionary: dictionary, Exact: true}
+		c := analysis.Context{Dictionary: dictionary}
 		want := bySums(t, c, four, text)
 		got := alone(t, c, []*table.Table{together(four[:2]...), together(four[2:]...)}, text)
 		asBySums(t, data, got, want)
@@ -259,6 +259,6 @@ func TestTwoWithoutTheReferenceLevel(t *testing.T) {
 		if got.Reference["smoker"] != "former" {
 			t.Fatalf("%s: %q, references %v", texts[i], got.Refused, got.Reference)
 		}
-		asBySums(t, texts[i], got, bySums(t, analysis.Context{Dictionary: d, Exact: true}, four, texts[i]))
+		asBySums(t, texts[i], got, bySums(t, analysis.Context{Dictionary: d}, four, texts[i]))
 	}
 }

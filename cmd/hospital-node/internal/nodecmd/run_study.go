@@ -51,7 +51,6 @@ type runFlags struct {
 	approve  []string
 	control  int
 
-	asWritten   bool
 	exact       bool
 	differsFrom []string
 	statement   job.Statement
@@ -77,7 +76,6 @@ func NewRun(a *cli.App) *cobra.Command {
 	cli.HomeFlag(cmd, &f.home)
 	flags.StringVar(&f.roster, "roster", "", "the signed roster (default: roster.toml in the home)")
 	flags.StringVar(&f.study, "study", "", "run only this study file, and exit when it ends")
-	flags.BoolVar(&f.asWritten, "as-written", false, "add no defaults to the study file, to join a study that others began before 0.18.0")
 	flags.StringVar(&f.data, "data", "",
 		"this hospital's table (default: data in config.toml, for questions file in table.toml; invented for task synthetic)")
 	cli.EncodingFlag(cmd, &f.encoding)
@@ -389,9 +387,7 @@ func (f *runFlags) readFiles() (home node.Settings, r *roster.Roster, byHand *jo
 		return home, nil, nil, err
 	}
 
-	if f.asWritten {
-		byHand = job.AsWritten(written)
-	} else if byHand, err = job.FindByHand(f.home, written, r.Thresholds()); err != nil {
+	if byHand, err = job.FindByHand(f.home, written, r.Thresholds()); err != nil {
 		return home, nil, nil, fmt.Errorf("%s: %w", f.study, err)
 	}
 	if why := byHand.Retired(f.home); why != nil {

@@ -43,7 +43,7 @@ func readPropensity(o *rcall.Options, e formula.Expr) *propensity {
 		p.estimand = own.Choice("estimand", "ATE", "ATE", "ATT", "ATC", "ATO")
 		p.stabilized = own.Flag("stabilized")
 		p.trim = own.Number("trim", math.MaxFloat64, 1, math.MaxFloat64, 0)
-		p.model = glm.Regression{Likelihood: fit.Binomial, Exact: c.Exact, LikelihoodOnly: true}
+		p.model = glm.Regression{Likelihood: fit.Binomial, LikelihoodOnly: true}
 		if p.model.Outcome, err = c.Binary(left); err == nil {
 			p.model.Design, err = design.Read(c, right)
 		}

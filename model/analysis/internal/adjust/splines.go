@@ -62,7 +62,7 @@ func WithSplines(c rcall.Call, read rcall.Reader, spec *engine.Spec) (engine.Met
 
 // search returns the search for the knots that are not given. Each percentile lies between two order statistics.
 func (c splineModel) search(n float64) describe.QuantileSearch {
-	q := describe.QuantileSearch{Exact: c.call.Exact, ValuesOf: func(rows *table.Table) func(describe.OrderStatistic) []float64 {
+	q := describe.QuantileSearch{ValuesOf: func(rows *table.Table) func(describe.OrderStatistic) []float64 {
 		return func(r describe.OrderStatistic) []float64 { return rows.Columns[r.Variable.Name] }
 	}}
 	for _, s := range c.splines {
@@ -356,8 +356,8 @@ var inverses = map[string]func(float64) float64{
 // foundIntervals returns the groups that have to be counted once the knots were withFoundKnots at percentiles, which is after the
 // question's other groups were counted.
 func (c splineModel) foundIntervals(state engine.State) []engine.Group {
-	// An exact question has no disclosure rules, and the intervals between given knots were counted with the other groups.
-	if c.call.Exact || !slices.ContainsFunc(c.splines, func(n design.SplineTerm) bool { return n.Knots == nil && n.DF > 1 }) {
+	// The intervals between given knots were counted with the other groups.
+	if !slices.ContainsFunc(c.splines, func(n design.SplineTerm) bool { return n.Knots == nil && n.DF > 1 }) {
 		return nil
 	}
 

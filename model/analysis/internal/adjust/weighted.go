@@ -24,18 +24,13 @@ import (
 type weighted struct {
 	engine.Method
 	weighting
-	spec  *engine.Spec // whose groups are counted
-	exact bool         // one person has all tables: no group is refused
+	spec *engine.Spec // whose groups are counted
 }
 
 // weightState returns the part of the state that belongs to the weights, under the prefix engine.KeyWeighting, plus the counts of
 // patients and hospitals that the propensity model needs. The wrapped method keeps its keys outside that prefix.
 func (w weighted) weightState(state engine.State) engine.State {
 	return state.Part(engine.KeyWeighting).With(engine.KeyRows, state[engine.KeyRows]...).With(engine.KeyStrata, state[engine.KeyStrata]...)
-}
-
-func (w weighted) groups(state engine.State) []engine.WeightedGroup {
-	return w.spec.WeightedGroups(state, w.exact)
 }
 
 // Step fits the propensity model, bounds the largest weight of each group, and checks the groups' sizes in units of that weight.
@@ -54,9 +49,9 @@ func (w weighted) Step(state engine.State) engine.Step {
 	case w.refused(state) != "":
 		return engine.Step{}
 	case ofWeights[engine.KeyLargest] == nil:
-		s = w.boundStep(w.groups(state)).Under(engine.KeyWeighting)
-	case !w.exact && ofWeights[engine.KeySizes] == nil:
-		s = sizeStep(w.groups(state), ofWeights[engine.KeyLargest]).Under(engine.KeyWeighting)
+		s = w.boundStep(w.spec.WeightedGroups(state)).Under(engine.KeyWeighting)
+	case ofWeights[engine.KeySizes] == nil:
+		s = sizeStep(w.spec.WeightedGroups(state), ofWeights[engine.KeyLargest]).Under(engine.KeyWeighting)
 	case ofWeights[keyTotals] == nil:
 		s = engine.Concat(engine.Store(keyTotals, 2*w.arms(), w.totals).Under(engine.KeyWeighting), w.Method.Step(state))
 	default:
@@ -162,7 +157,7 @@ func (w weighted) refused(state engine.State) string {
 		}
 	}
 
-	for _, g := range w.spec.DominatedGroups(state, w.exact) {
+	for _, g := range w.spec.DominatedGroups(state) {
 		if !g.IsEverybody() && g.Interval == nil && slices.Contains(w.spec.Optional, g.Variable().Name) {
 			continue // it is left out of a table
 		}

@@ -46,7 +46,7 @@ func readWeighting(o *rcall.Options) *weighting {
 
 // weigh wraps the method of a spec in [weighted], and adds the variables that the weights need. Patients with the weight 0 are left
 // out.
-func weigh(spec *engine.Spec, w *weighting, exact bool) {
+func weigh(spec *engine.Spec, w *weighting) {
 	if w.propensity != nil {
 		spec.Needs = engine.Union(spec.Needs, w.propensity.variables())
 		spec.Groups = append(spec.Groups, w.propensity.model.Design.InteractionGroups()...)
@@ -56,7 +56,7 @@ func weigh(spec *engine.Spec, w *weighting, exact bool) {
 			spec.Weight = w.given.Name
 		}
 	}
-	spec.Method = weighted{spec.Method, *w, spec, exact}
+	spec.Method = weighted{spec.Method, *w, spec}
 }
 
 // of returns the weight of each row.
@@ -117,7 +117,7 @@ func WithWeights(read rcall.Reader) rcall.Reader {
 			return nil, o.Err
 		}
 		if w != nil {
-			weigh(spec, w, c.Exact)
+			weigh(spec, w)
 		}
 
 		return spec, nil

@@ -29,7 +29,7 @@ func lostShare(hazard float64) float64 { return hazard * min(1, hazard) / 12 }
 // averageError returns the likely error, in standard errors, if all patients had the average hazard. It is large in a small study in which
 // most patients have the event, since each interval then has a high cumulative hazard.
 func (p Piecewise) averageError(state engine.State, terms []result.Term) float64 {
-	if p.exact || p.pooledTable().OnCalendar(state) {
+	if p.pooledTable().OnCalendar(state) {
 		return 0
 	}
 
@@ -125,24 +125,13 @@ func (p Piecewise) lossStep(state engine.State) engine.Step {
 	})
 }
 
-// intervalHazards returns the cumulative hazard of the life table in each interval of each stratum. It is 0 for an interval of an
-// exact table that has one time of events, where nothing is lost.
+// intervalHazards returns the cumulative hazard of the life table in each interval of each stratum.
 func (p Piecewise) intervalHazards(state engine.State) (hazards []float64) {
 	for s := range p.pooledTable().Groups() {
 		shape := p.in(s).baseline(state)
 		before := 0.
 		for _, periods := range p.in(s).intervals(state) {
-			times := 0
-			for _, t := range periods {
-				if p.events(t) > 0 {
-					times++
-				}
-			}
-
 			total := shape.interpolate(shape.hazard, periods[len(periods)-1].Time)
-			if p.exact && times == 1 {
-				before = total
-			}
 			hazards = append(hazards, total-before)
 			before = total
 		}

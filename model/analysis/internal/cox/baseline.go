@@ -37,7 +37,7 @@ func (b *baselineHazard) add(time, hazard, weightedHazard, uncensored, tied floa
 
 // interpolate returns one of b's cumulative curves, hazard or weightedHazard, at a time.
 func (b baselineHazard) interpolate(sums []float64, time float64) float64 {
-	return survival.CurveBefore(b.time, sums, time, false)
+	return survival.CurveBefore(b.time, sums, time)
 }
 
 // parts returns how the exits of a period are spread over it.
@@ -160,14 +160,11 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 			events := p.events(t)
 			if held == 0 {
 				from = p.parts(state, t)[0].From
-				if p.exact {
-					from = t.Time - step
-				}
 			}
 
 			left -= events
 			held += events
-			if events > 0 && (p.exact || left == 0 || min(left, held) >= minEvents) {
+			if events > 0 && (left == 0 || min(left, held) >= minEvents) {
 				add(min(max(0, from), t.Time-step)) // time 0 has a hazard only if it is an interval of its own
 				total += math.Exp(weights[i]+shift) * (shape.interpolate(shape.hazard, t.Time) - shape.interpolate(shape.hazard, from))
 				add(t.Time)
@@ -180,7 +177,7 @@ func (p Piecewise) fittedBaseline(state engine.State, terms []result.Term) *fitt
 	last := all[len(all)-1]
 	add(last.Time)
 	// Reach is 0 in a study of a release up to 0.4.0, whose table does not say how far enough patients were followed.
-	if b.Followed = p.exact || last.Timing.Reach != 0; b.Followed {
+	if b.Followed = last.Timing.Reach != 0; b.Followed {
 		b.Competing = p.competing
 	}
 

@@ -32,7 +32,6 @@ type Model struct {
 	competing      bool            // the event is one of several causes, and the others count as censoring
 	onBothSides    []string        // variables of the outcome that the terms use, too
 	weighted       bool
-	exact          bool
 	LikelihoodOnly bool // the fit serves a likelihood ratio test, and needs no diagnostics
 }
 
@@ -84,7 +83,6 @@ func (p Model) newSpec(o rcall.Options, right formula.Expr) (*engine.Spec, error
 
 	sandwich := fit.ReadSandwich(&o)
 	p.breslow = o.Choice("ties", "efron", "efron", "breslow") == "breslow"
-	p.exact = o.Exact
 	p.LikelihoodOnly = o.LikelihoodOnly
 	p.weighted = o.Has("weights")
 	if sandwich != nil {
@@ -156,7 +154,7 @@ func (p Model) scales(state engine.State) []design.Scale {
 
 // lifeTable returns the life table behind the km transform of the tests of proportional hazards.
 func (p Model) lifeTable() survival.LifeTable {
-	return survival.LifeTable{Outcome: p.Outcome, Exact: p.exact && p.IsDiscrete()}
+	return survival.LifeTable{Outcome: p.Outcome}
 }
 
 // PatientsPerCheck is the least number of patients for each column at which diagnostics are computed. They reveal as many numbers as
@@ -164,8 +162,7 @@ func (p Model) lifeTable() survival.LifeTable {
 const PatientsPerCheck = 10
 
 func (p Model) hasDiagnostics(state engine.State) bool {
-	return !p.LikelihoodOnly && p.outcome == nil &&
-		(p.exact || state.Scalar(engine.KeyRows) >= float64(PatientsPerCheck*(1+len(p.Design.Columns))))
+	return !p.LikelihoodOnly && p.outcome == nil && state.Scalar(engine.KeyRows) >= float64(PatientsPerCheck*(1+len(p.Design.Columns)))
 }
 
 // Step sums the events and the moments of the columns, and then takes Newton steps, beside the first of which the life table is

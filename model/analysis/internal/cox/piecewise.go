@@ -37,15 +37,13 @@ const (
 	minEvents    = disclosure.FewestPatients // in an interval
 	maxIntervals = 50
 
-	// Where one person has all tables, fewer than fewEvents get an interval for each event or two.
-	fewEvents = 100
 	// A stratum has at least intervalsPerStratum where its events suffice.
 	intervalsPerStratum = 6
 )
 
 // pooledTable returns the definition of the life table of all hospitals, by stratum and by cause.
 func (p Piecewise) pooledTable() survival.LifeTable {
-	l := survival.LifeTable{Outcome: p.Outcome, By: p.by, Exact: p.exact}
+	l := survival.LifeTable{Outcome: p.Outcome, By: p.by}
 	if p.outcome != nil {
 		l.Event = p.outcome
 	}
@@ -86,7 +84,6 @@ func (p Piecewise) periods(state engine.State) []result.Period {
 func (p Piecewise) eventsPerInterval(state engine.State) float64 {
 	events := state.Scalar(fit.KeyEvents)
 	own := 0.
-	fewest := float64(minEvents)
 	for _, t := range p.periods(state) {
 		own += p.events(t)
 	}
@@ -95,12 +92,7 @@ func (p Piecewise) eventsPerInterval(state engine.State) float64 {
 	if p.by != nil {
 		least = min(least, own/intervalsPerStratum)
 	}
-	// No disclosure rule applies to an exact table, so it gets shorter intervals where those of minEvents would be too coarse.
-	if p.pooledTable().Exact && (events < fewEvents || p.by != nil) {
-		fewest = 1
-	}
-
-	return max(fewest, least)
+	return max(minEvents, least)
 }
 
 // intervals joins the periods until each interval has enough events. In a study the last intervals are joined until no patient
@@ -138,7 +130,7 @@ func (p Piecewise) intervals(state engine.State) (list [][]result.Period) {
 func (p Piecewise) isDominated(state engine.State, periods []result.Period) bool {
 	var one, all float64
 	for _, t := range periods {
-		// Only the periods of a study's intervals have a Timing. Exact tables need no check, and calendarPeriods makes its own.
+		// Only the periods of a study's intervals have a Timing. calendarPeriods makes its own check.
 		if t.Timing.Step == 0 {
 			return false
 		}
@@ -207,7 +199,7 @@ const maxTieBias = 0.25
 // tiesStep sums how heavily events are tied. A study's life table does not show ties within its intervals, so each hospital
 // looks at its own times. It rounds its part, whose digits would show the sizes of single risk sets.
 func (p Piecewise) tiesStep() engine.Step {
-	if p.exact || p.breslow {
+	if p.breslow {
 		return engine.Step{}
 	}
 

@@ -21,7 +21,7 @@ import (
 func (p Model) transforms() []string {
 	// km needs a life table. It is left out if the declared range of times has more cells than the calendar grid of earlier releases
 	// could hold. The list fixes the layout of the stored sums, so it applies to their studies as well.
-	if c := p.lifeTable(); !c.Exact && !c.FitsCalendar() {
+	if !p.lifeTable().FitsCalendar() {
 		return []string{"identity", "log"}
 	}
 	return []string{"km", "identity", "log"}

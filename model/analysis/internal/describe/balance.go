@@ -38,7 +38,7 @@ func weightedSumOf(state engine.State, covariate, group, groups int) weightedSum
 // covariates returns the disclosable table and its covariates. It leaves out those in which few patients have most of the weight.
 func (b balanced) covariates(state engine.State) (shown Table1, list []covariate) {
 	shown = b.disclosable(state)
-	dominated := b.spec.DominatedGroups(state, b.exact)
+	dominated := b.spec.DominatedGroups(state)
 	for i, v := range shown.Variables {
 		if shown.overallOnly[v.Name] || slices.ContainsFunc(dominated, func(g engine.Group) bool { return g.IsOf(v) }) {
 			continue

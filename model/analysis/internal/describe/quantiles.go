@@ -17,7 +17,6 @@ type QuantileSearch struct {
 	Searches []OrderStatistic
 	// ValuesOf returns, for a hospital's table, the values that each search ranks.
 	ValuesOf func(rows *table.Table) func(o OrderStatistic) []float64
-	Exact    bool
 }
 
 // OrderStatistic identifies the k-th smallest value of a variable in a group.
@@ -30,28 +29,16 @@ type OrderStatistic struct {
 const (
 	// BinsPerRound is the number of bins into which a round splits an interval.
 	BinsPerRound = 16
-	// MinPatients is the least number of patients in an interval that a search narrows down to, unless quantiles are exact.
+	// MinPatients is the least number of patients in an interval that a search narrows down to.
 	MinPatients = 10
 )
 
-// MaxPositions is the number of positions in the range of a continuous variable: 16¹³.
+// MaxPositions is the number of positions in the range of a variable: 16¹³.
 const MaxPositions = 1 << 52
 
-// positions returns the number of positions in a variable's range: one for each possible value if quantiles are exact, and else
-// MaxPositions, which a search never gets down to.
-func (q QuantileSearch) positions(v *table.Variable) float64 {
-	if q.Exact && v.Step > 0 {
-		return math.Round((v.Range[1]-v.Range[0])/v.Step) + 1
-	}
-	return MaxPositions
-}
-
 // position maps a value to its integer position in the variable's range. Searches work on positions, so that bins have exact edges.
-func (q QuantileSearch) position(v *table.Variable, x float64) float64 {
+func position(v *table.Variable, x float64) float64 {
 	share := (x - v.Range[0]) / (v.Range[1] - v.Range[0])
-	if q.Exact && v.Step > 0 {
-		return math.Round(share * (q.positions(v) - 1))
-	}
 	return min(math.Floor(share*MaxPositions), MaxPositions-1)
 }
 
@@ -62,10 +49,6 @@ func (q QuantileSearch) Value(state engine.State, search int) float64 {
 	in := IntervalOf(state, search)
 	v := o.Variable
 	length := v.Range[1] - v.Range[0]
-	if q.Exact && v.Step > 0 {
-		return v.Range[0] + length*in.First/(q.positions(v)-1)
-	}
-
 	if in.Width == MaxPositions {
 		return math.NaN()
 	}
@@ -84,8 +67,8 @@ func (q QuantileSearch) Value(state engine.State, search int) float64 {
 }
 
 // isSingleValue reports whether an interval holds one value of a number with a step.
-func (q QuantileSearch) isSingleValue(v *table.Variable, width float64) bool {
-	return !q.Exact && v.Step > 0 && float64(width/MaxPositions)*(v.Range[1]-v.Range[0]) < v.Step
+func isSingleValue(v *table.Variable, width float64) bool {
+	return v.Step > 0 && float64(width/MaxPositions)*(v.Range[1]-v.Range[0]) < v.Step
 }
 
 // Interval is the state of one search: the positions among which its order statistic lies.
@@ -128,8 +111,8 @@ func (q QuantileSearch) Start(state engine.State) engine.State {
 	for _, o := range q.Searches {
 		// The width is a power of 16, so that every split is exact. An empty group has a negative Rank, and its search ends at once.
 		width := 1.0
-		for width < q.positions(o.Variable) && o.Rank >= 0 {
-			width *= BinsPerRound
+		if o.Rank >= 0 {
+			width = MaxPositions
 		}
 		intervals = append(intervals, Interval{Width: width})
 	}
@@ -157,7 +140,7 @@ func (q QuantileSearch) histograms(state engine.State, rows *table.Table) (part 
 		}
 		counts := make([]float64, BinsPerRound)
 		for _, x := range values(o) {
-			if at := math.Floor((q.position(o.Variable, x) - in.First) / (in.Width / BinsPerRound)); at >= 0 && at < BinsPerRound {
+			if at := math.Floor((position(o.Variable, x) - in.First) / (in.Width / BinsPerRound)); at >= 0 && at < BinsPerRound {
 				counts[int(at)]++
 			}
 		}
@@ -195,7 +178,7 @@ func (q QuantileSearch) narrowed(o OrderStatistic, in Interval, counts []float64
 	}
 
 	from, to := bin, bin+1
-	tooFew := !q.Exact && counts[bin] < MinPatients
+	tooFew := counts[bin] < MinPatients
 	if tooFew {
 		from, to = binsAround(counts, bin)
 	}
@@ -207,7 +190,7 @@ func (q QuantileSearch) narrowed(o OrderStatistic, in Interval, counts []float64
 		Width:    width,
 		below:    in.below + num.Sum(counts[:from]),
 		Patients: num.Sum(counts[from:to]),
-		stopped:  tooFew || q.isSingleValue(o.Variable, width),
+		stopped:  tooFew || isSingleValue(o.Variable, width),
 	}
 }
 

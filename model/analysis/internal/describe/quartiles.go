@@ -23,7 +23,7 @@ func quartileRanks(n float64, quartile int) (lower, upper, weight float64) {
 
 // Quartiles returns the search for the quartiles of all numeric variables, in each group and overall.
 func (t Table1) Quartiles(state engine.State) QuantileSearch {
-	q := QuantileSearch{Exact: t.exact, ValuesOf: t.rankedValues}
+	q := QuantileSearch{ValuesOf: t.rankedValues}
 	addSample := func(v *table.Variable, group int, n float64) {
 		for quartile := 1; quartile <= 3; quartile++ {
 			lower, upper, _ := quartileRanks(n, quartile)
@@ -61,14 +61,10 @@ func (q QuantileSearch) quartiles(state engine.State, v *table.Variable, group i
 	return quartiles
 }
 
-// rankedValues is [QuantileSearch.ValuesOf] for the quartiles. In a study the values are swapped first, once for each variable.
+// rankedValues is [QuantileSearch.ValuesOf] for the quartiles. The values are swapped first, once for each variable.
 func (t Table1) rankedValues(rows *table.Table) func(OrderStatistic) []float64 {
 	swappedBy := map[string]*table.Table{}
 	return func(o OrderStatistic) []float64 {
-		if t.exact {
-			return t.observed(rows, o.Variable, o.Group)
-		}
-
 		name := o.Variable.Name
 		if swappedBy[name] == nil {
 			swappedBy[name] = swapped(rows, name)

@@ -16,7 +16,7 @@ import (
 // Wilcoxon's without continuity correction. A histogram over all groups gives each hospital the ranks of its patients, and then the
 // rank sum of each group is revealed.
 //
-// In a study a bin holds about ten patients, and ranks within a bin are interpolated linearly.
+// A bin holds about ten patients, and ranks within a bin are interpolated linearly.
 type rankTest struct {
 	Table1
 	sums   tableSums
@@ -49,10 +49,7 @@ func (r rankTest) rankSumsOf(state engine.State, variable int) rankSums {
 	return rankSums{byGroup: values[:r.Groups()], squares: values[r.Groups()]}
 }
 
-const (
-	maxBins        = 10_000  // of a variable
-	maxExactValues = 500_000 // that are counted one by one, of all variables together
-)
+const maxBins = 10_000 // of a variable
 
 // rankBins divides the range of a variable into bins of equal probability under the normal or shifted log-normal distribution that
 // has the overall quartiles. Outliers therefore share a bin with other patients.
@@ -60,7 +57,6 @@ type rankBins struct {
 	variable *table.Variable
 	quartile [3]float64
 	count    int
-	single   bool // each value has a bin of its own
 }
 
 // bins returns the bins of each tested variable. The quartiles must be known.
@@ -71,15 +67,7 @@ func (r rankTest) bins(state engine.State) (all []rankBins) {
 		patients := r.sums.observed(variable)
 		length := v.Range[1] - v.Range[0]
 
-		s := rankBins{variable: v, count: maxBins}
-		switch values := math.Round(length/v.Step) + 1; {
-		case !r.exact:
-			s.count = int(max(1, min(maxBins, math.Floor(patients/disclosure.FewestPatients))))
-		case values <= float64(max(maxBins, maxExactValues/len(r.tested))):
-			s.count = int(values)
-			s.single = true
-		}
-
+		s := rankBins{variable: v, count: int(max(1, min(maxBins, math.Floor(patients/disclosure.FewestPatients))))}
 		for i, q := range search.quartiles(state, v, r.overall(), patients) {
 			s.quartile[i] = float64(q)
 			if math.IsNaN(float64(q)) { // nothing but the range is known
@@ -114,9 +102,6 @@ func (s rankBins) cdf(x float64) float64 {
 func (s rankBins) locate(x float64) (bin int, position float64) {
 	v := s.variable
 	count := float64(s.count)
-	if s.single {
-		return int(max(0, min(count-1, math.Round((x-v.Range[0])/v.Step)))), 0.5
-	}
 
 	// Nextafter keeps a probability of 1 in the last bin.
 	at := max(0, min(math.Nextafter(count, 0), s.cdf(x)*count))

@@ -17,7 +17,6 @@ type Table1 struct {
 	By        *table.Variable // nil: all patients are one group
 
 	spec            *engine.Spec // the question, which has the groups that the disclosure rules count
-	exact           bool         // one person has all tables, so no disclosure rule applies
 	sparseGroups    bool         // groups without patients are left out
 	sparseVariables []string     // variables whose levels without patients are left out
 
@@ -65,7 +64,7 @@ func table1(c rcall.Call) (*engine.Spec, error) {
 	}
 
 	spec := &engine.Spec{}
-	t := Table1{spec: spec, exact: c.Exact}
+	t := Table1{spec: spec}
 	left := c.Args[0]
 	if left.Kind == formula.Operator && left.Text == "~" {
 		var err error
@@ -147,9 +146,5 @@ func (t Table1) Step(state engine.State) engine.Step {
 }
 
 func (t Table1) Reveals() string {
-	const text = "For each group: how many patients, their averages and the spread. "
-	if t.exact {
-		return text + "Quartiles are single patients' values."
-	}
-	return text + "Quartiles are rounded to ranges of ten patients."
+	return "For each group: how many patients, their averages and the spread. Quartiles are rounded to ranges of ten patients."
 }

@@ -74,7 +74,7 @@ func (t Table1) disclosable(state engine.State) Table1 {
 // mergeLevels merges neighbouring levels of v until each row of the table has enough patients in each group of by, or overall if by is
 // nil. It returns the levels of each row.
 func (t Table1) mergeLevels(state engine.State, v, by *table.Variable) [][]int {
-	if !t.spec.GroupsCounted(state) { // in exact questions, and in studies that release 0.1.0 began
+	if !t.spec.GroupsCounted(state) { // in unlimited questions, and in studies that release 0.1.0 began
 		return disclosure.Lots(len(v.Levels), func(int) []disclosure.Size { return nil })
 	}
 

@@ -104,10 +104,8 @@ func (t twoSample) Result(state engine.State) result.Answer {
 		a.TwoSample = t.tTest(groups[0], groups[1])
 	}
 
-	if t.byRanks && !t.exact {
+	if t.byRanks {
 		engine.AddNote(&a, "The test is approximate: ranks come from intervals of about 10 patients.")
-	} else if t.byRanks && max(groups[0].N, groups[1].N) < 50 {
-		engine.AddNote(&a, "The p value is the normal approximation, where R has the exact distribution unless there are ties.")
 	}
 	a.Tests = nil
 

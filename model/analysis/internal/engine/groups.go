@@ -388,7 +388,7 @@ func (spec *Spec) Ungrouped(state State) string {
 	return ""
 }
 
-// GroupsCounted reports whether the state holds the sizes of the groups. Exact questions and studies that release 0.1.0 began lack them.
+// GroupsCounted reports whether the state holds the sizes of the groups. Unlimited questions and studies that release 0.1.0 began lack them.
 func (spec *Spec) GroupsCounted(state State) bool {
 	if len(state[KeyGroups]) == disclosure.Steps*len(spec.Groups) {
 		return true

@@ -16,7 +16,7 @@ func RowRange(t *table.Table, from, to int) *table.Table {
 }
 
 // RowsByPatient returns the rows of each patient, in the order of their first rows. Where no column identifies patients, each row is
-// one. Unlike [table.Table.CountPatients], which serves the disclosure rules, it also applies in an exact question.
+// one.
 func RowsByPatient(t *table.Table) (patients [][]int) {
 	index := map[uint64]int{}
 	for row := range t.Rows {

@@ -32,13 +32,8 @@ type WeightedGroup struct {
 }
 
 // WeightedGroups returns the groups whose weights are checked: all patients, those at each level, and those that numbers separate.
-func (spec *Spec) WeightedGroups(state State, exact bool) []WeightedGroup {
+func (spec *Spec) WeightedGroups(state State) []WeightedGroup {
 	all := []WeightedGroup{{}}
-	// An exact question has no disclosure rules. It needs only the largest weight of all patients, for the answer.
-	if exact {
-		return all
-	}
-
 	var ofNumbers []WeightedGroup
 	for _, g := range spec.Groups {
 		switch {
@@ -60,9 +55,9 @@ func (spec *Spec) WeightedGroups(state State, exact bool) []WeightedGroup {
 }
 
 // DominatedGroups returns the groups in which one patient has more than a tenth of the weight.
-func (spec *Spec) DominatedGroups(state State, exact bool) (groups []Group) {
+func (spec *Spec) DominatedGroups(state State) (groups []Group) {
 	own := state.Part(KeyWeighting)
-	for i, g := range spec.WeightedGroups(state, exact) {
+	for i, g := range spec.WeightedGroups(state) {
 		// Sizes are in units of the group's largest weight, so a size below ten means that this weight is more than a tenth.
 		if own[KeySizes] != nil && own[KeyLargest][i] > 0 && num.Sum(disclosure.SizeAt(own[KeySizes], i)) < disclosure.FewestPatients {
 			groups = append(groups, g.Group)

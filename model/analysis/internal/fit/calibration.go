@@ -27,10 +27,7 @@ func ScoreGroups(s ranking.Scale, state engine.State) (groups []curve.Group, bor
 	}
 
 	for i := range len(sums) / ranking.LotLength {
-		firstBin := i
-		if !s.Open {
-			firstBin = ranking.Lots(state[keyDeciles])[i][0]
-		}
+		firstBin := ranking.Lots(state[keyDeciles])[i][0]
 		for _, g := range ranking.Groups(sums[i*ranking.LotLength:][:ranking.LotLength]) { // none if it is empty
 			if groups != nil {
 				borders = append(borders, curve.Border(s.Middle, s.Spread, firstBin-1))

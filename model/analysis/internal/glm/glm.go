@@ -187,7 +187,7 @@ func newSpec(f fit.Model, o rcall.Options, right formula.Expr) (*engine.Spec, er
 	spec := &engine.Spec{
 		Needs:      slices.Concat([]string{f.Outcome.Name}, f.Design.Variables(), sandwich.Variables()),
 		Groups:     append(f.Design.InteractionGroups(), sandwich.Groups()...),
-		Method:     Regression{Model: f, Sandwich: sandwich, Weighted: o.Has("weights"), Exact: o.Exact, LikelihoodOnly: o.LikelihoodOnly},
+		Method:     Regression{Model: f, Sandwich: sandwich, Weighted: o.Has("weights"), LikelihoodOnly: o.LikelihoodOnly},
 		Parameters: 1 + len(f.Design.Columns),
 	}
 

@@ -133,8 +133,8 @@ func (c clusters) rows(rows *table.Table) (groups [][]int) {
 }
 
 // tooFew returns the reason to refuse (1 | hospital), or "".
-func (c clusters) tooFew(state engine.State, exact bool) string {
-	if n := state.Scalar(engine.KeyStrata); c.by == nil && !exact && n < minRandomHospitals {
+func (c clusters) tooFew(state engine.State) string {
+	if n := state.Scalar(engine.KeyStrata); c.by == nil && n < minRandomHospitals {
 		return fmt.Sprintf("%v hospitals have patients, and (1 | hospital) takes %d: of three, each could nearly work out the others' "+
 			"intercepts. Use strata(hospital)", n, minRandomHospitals)
 	}
@@ -169,7 +169,7 @@ func (m randomIntercept) search(state engine.State) fit.Objective {
 
 // Step fits the model without random intercepts, tries some standard deviations, and then takes Newton steps from the likeliest.
 func (m randomIntercept) Step(state engine.State) engine.Step {
-	if s := m.Regression.Step(state); s.Len > 0 || m.tooFew(state, m.Exact) != "" {
+	if s := m.Regression.Step(state); s.Len > 0 || m.tooFew(state) != "" {
 		return s
 	}
 	if state[keyClusters] != nil {
@@ -338,7 +338,7 @@ func (m randomIntercept) Reveals() string {
 
 // Result returns the coefficients, and the groups' standard deviation.
 func (m randomIntercept) Result(state engine.State) result.Answer {
-	if why := m.tooFew(state, m.Exact); why != "" {
+	if why := m.tooFew(state); why != "" {
 		return result.Answer{Refused: why}
 	}
 	if a := m.Regression.Result(state); a.Refused != "" {

@@ -65,7 +65,7 @@ func (m linearMixed) Step(state engine.State) engine.Step {
 	switch {
 	case state[fit.KeyMoments] == nil:
 		return m.Regression.Step(state)
-	case m.tooFew(state, m.Exact) != "" || state.Scalar(fit.KeyStatus) != fit.Searching:
+	case m.tooFew(state) != "" || state.Scalar(fit.KeyStatus) != fit.Searching:
 		return engine.Step{}
 	}
 
@@ -240,7 +240,7 @@ func (m linearMixed) Reveals() string {
 
 // Result returns the coefficients, and both standard deviations.
 func (m linearMixed) Result(state engine.State) result.Answer {
-	if why := m.tooFew(state, m.Exact); why != "" {
+	if why := m.tooFew(state); why != "" {
 		return result.Answer{Refused: why}
 	}
 

@@ -27,7 +27,6 @@ type Regression struct {
 	fit.Model
 	Sandwich       *fit.Sandwich // nil: model-based standard errors
 	Weighted       bool          // patients have weights
-	Exact          bool          // an exact question, in which one person has all tables and no disclosure rule applies
 	LikelihoodOnly bool          // the fit is part of another method, which needs neither the null model nor the AUC
 }
 
@@ -220,7 +219,7 @@ func (r Regression) rankingStep(state engine.State, predict func(rows *table.Tab
 		})
 	}
 
-	return fit.RankingStep(ranking.Scale{Middle: mean, Spread: math.Sqrt(variance), Open: r.Exact}, state, predict)
+	return fit.RankingStep(ranking.Scale{Middle: mean, Spread: math.Sqrt(variance)}, state, predict)
 }
 
 // HasLikelihood reports whether nested models of an analysis can be compared by their likelihoods. Those with weights, robust

@@ -154,7 +154,7 @@ func (a ChainedEquations) completedTable(state engine.State, p *completedData, r
 	}
 
 	// The resampling cancels only over several tables, and a single one has no imputed values to hide.
-	if a.perturbs && a.imputations(state) > 1 {
+	if a.imputations(state) > 1 {
 		a.mix(state, p, &filled, k)
 	}
 	return &filled

@@ -27,7 +27,6 @@ type ChainedEquations struct {
 	covariates []covariate // the question's variables, as the imputation models use them
 	M          int
 	strata     bool // each hospital has an intercept of its own in these models, as in the question
-	perturbs   bool // completed tables are resampled and jittered, except in an exact question: see [ChainedEquations.mix]
 	text       string
 	memory     *completedCache
 }
@@ -89,7 +88,7 @@ func pool(c rcall.Call) (*engine.Spec, error) {
 		return nil, err
 	}
 
-	a := ChainedEquations{M: m, perturbs: !c.Exact, memory: &completedCache{}}
+	a := ChainedEquations{M: m, memory: &completedCache{}}
 	spec, err := kind.Read(c.Inside(asked))
 	if err != nil {
 		return nil, err

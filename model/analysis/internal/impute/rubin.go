@@ -136,7 +136,7 @@ func (a ChainedEquations) pooled(state engine.State, all []result.Answer, i int)
 
 	// Resampling changes the weights of 2·replaced patients at each hospital by ±1, which adds their share of all patients to the
 	// variance of an estimate. The changes cancel over the m tables, so their sample variance is m/(m−1) times that.
-	if a.perturbs && len(all) > 1 {
+	if len(all) > 1 {
 		hospitals := state.Scalar(engine.KeyStrata)
 		m := float64(a.M)
 		surplus = 2 * float64(replaced(hospitals)) * hospitals / state.Scalar(engine.KeyRows) * m / (m - 1)

@@ -163,9 +163,6 @@ type Context struct {
 	Dictionary *table.Dictionary
 	// Population is the condition that chooses patients. Nil chooses all.
 	Population *formula.Expr
-	// Exact asks for survival by day and for quartiles to the last digit. These show when single patients died, or their
-	// values, so only comparisons with R set it. Otherwise intervals are coarse.
-	Exact bool
 	// Coefficients asks for regressions that show only their coefficients. They are computed on shares: see analysis.Equations.
 	Coefficients bool
 	// Closed, with Coefficients, keeps the iterates of these regressions secret, too: see analysis.Patients.

@@ -23,7 +23,7 @@ func HasCalendar(state engine.State) bool {
 
 // OnCalendar reports whether the stored table has the intervals of the calendar grid.
 func (l LifeTable) OnCalendar(state engine.State) bool {
-	return !l.Exact && state[keyCounts] != nil && state[keyPieces] == nil
+	return state[keyCounts] != nil && state[keyPieces] == nil
 }
 
 // FitsCalendar reports whether maxCells steps of the 90-day grid cover the declared range of times.

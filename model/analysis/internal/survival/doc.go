@@ -1,11 +1,10 @@
 // Package survival reads Surv(…) and answers survfit: Kaplan–Meier curves (1958), cumulative incidence under competing risks, the
-// log-rank test (Mantel 1966) and Gray's test (1988). In a study the curves are actuarial (Berkson, Gage 1950), from a
+// log-rank test (Mantel 1966) and Gray's test (1988). The curves are actuarial (Berkson, Gage 1950), from a
 // [LifeTable] whose intervals hold at least ten exits.
 //
 // It reveals the number of exits in at most 65 pieces of the time axis, the mean and variance of the times in pieces of at least ten
 // exits, the events and censorings of each group in each interval, the mean time of at least ten events among as many censorings, and
-// the summed statistics of the tests. Each hospital computes these statistics from its own exact times. Only exact questions, which
-// are for comparisons with R, count by day.
+// the summed statistics of the tests. Each hospital computes these statistics from its own exact times.
 //
 // # The search for intervals
 //

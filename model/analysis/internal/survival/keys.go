@@ -11,6 +11,4 @@ const (
 	keyLate           = "late"            // exits that are counted at the end of the table, but are later; present once the search has ended, since 0.5.0
 	keyDerived        = "derived"         // present if the pieces are those of a derived time
 	keyCounts         = "counts"          // the life table
-	keyBlocks         = "blocks"          // of an exact table, the blocks of the grid that have patients
-	keyBlockSize      = "block size"      // and how many times of the grid each covers
 )

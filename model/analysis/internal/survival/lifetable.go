@@ -12,21 +12,15 @@ import (
 
 // A product that is added to is wrapped in float64(…), which prevents a fused multiply-add: all hospitals must get the same bits.
 
-// LifeTable counts the patients of all hospitals by when and how their observation ended. In studies its times are the ends of
+// LifeTable counts the patients of all hospitals by when and how their observation ended. Its times are the ends of
 // intervals in which at least disclosure.FewestPatients ended.
 type LifeTable struct {
 	Outcome
-	By    *table.Variable // nil: all patients are one group
-	Exact bool            // a row for every time, as in an exact question
+	By *table.Variable // nil: all patients are one group
 }
 
 // maxCells bounds the times of a table.
 const maxCells = 20_000
-
-// IsDiscrete reports whether times have steps that are few enough to be counted one by one.
-func (l Outcome) IsDiscrete() bool {
-	return l.Exit.Step > 0 && l.Exit.Range[1]/l.Exit.Step < maxCells
-}
 
 // Groups returns the number of groups.
 func (l LifeTable) Groups() int {
@@ -96,23 +90,13 @@ func (l LifeTable) ExitTimes(state engine.State, rows *table.Table) []float64 {
 
 // ends returns the last time of each interval, as an index on the grid.
 func (l LifeTable) ends(state engine.State) (ends []int) {
-	switch {
-	case l.OnCalendar(state):
+	if l.OnCalendar(state) {
 		return calendarEnds(state[KeyTimes])
-	case !l.Exact:
-		for _, v := range intervalsOf(state) {
-			ends = append(ends, v.lastPiece().last)
-		}
-	case state[keyBlockSize] != nil:
-		for _, cell := range state[keyBlocks] {
-			ends = append(ends, int(cell))
-		}
-	default:
-		for cell := range l.cells() {
-			ends = append(ends, cell)
-		}
 	}
 
+	for _, v := range intervalsOf(state) {
+		ends = append(ends, v.lastPiece().last)
+	}
 	return ends
 }
 
@@ -130,15 +114,7 @@ func (l LifeTable) Step(state engine.State) engine.Step {
 		return engine.Step{}
 	}
 
-	var search, positions engine.Step
-	switch {
-	case l.isSparse():
-		search = l.blockStep(state)
-	case !l.Exact:
-		search = l.searchStep(state)
-		positions = l.positionStep(state)
-	}
-	if search.Len > 0 {
+	if search := l.searchStep(state); search.Len > 0 {
 		return search
 	}
 
@@ -146,7 +122,7 @@ func (l LifeTable) Step(state engine.State) engine.Step {
 	counts := engine.StoreCounts(keyCounts, l.cellWidth()*l.Groups()*len(ends), func(rows *table.Table) []float64 {
 		return l.count(ends, rows)
 	})
-	return engine.Concat(counts, positions)
+	return engine.Concat(counts, l.positionStep(state))
 }
 
 // count returns this hospital's table for the given intervals.
@@ -182,7 +158,7 @@ type TimePoint struct {
 	Entered []float64   // delayed entries
 	Ended   [][]float64 // exits: censored, and with each cause
 
-	// In a study, the interval that ends at Time, with figures of all groups.
+	// The interval that ends at Time, with figures of all groups.
 	parts   []Part
 	times   float64 // of the grid
 	exits   float64
@@ -296,7 +272,7 @@ func (l LifeTable) Periods(points []TimePoint, group int) (list []result.Period)
 		case m.parts != nil:
 			t.Timing = m.timing(group, l.step())
 			t.Exposed += m.actuarialCorrection(group, t.Timing.Early)
-		case !l.Exact && m.Time > 0:
+		case m.Time > 0:
 			t.Exposed += (m.Entered[group] - m.Ended[group][0]) / 2
 		}
 		list = append(list, t)
@@ -333,21 +309,17 @@ func (l LifeTable) FailureCurve(state engine.State) func(time float64) float64 {
 		}
 	}
 
-	if l.Exact {
-		return func(time float64) float64 { return CurveBefore(times, shares, time, true) }
-	}
 	// A linear curve has no jump at the time itself, so "just before" is one step earlier.
-	return func(time float64) float64 { return CurveBefore(times, shares, time-l.step(), false) }
+	return func(time float64) float64 { return CurveBefore(times, shares, time-l.step()) }
 }
 
-// CurveBefore returns a curve just before a time, given its values after some times. It is a step function if steps is set, and linear
-// between those times otherwise.
-func CurveBefore(times, values []float64, time float64, steps bool) float64 {
+// CurveBefore returns a curve just before a time, given its values after some times. It is linear between those times.
+func CurveBefore(times, values []float64, time float64) float64 {
 	next, _ := slices.BinarySearch(times, time) // the first that is not before
 	switch {
 	case next == 0:
 		return values[0]
-	case steps || next == len(times):
+	case next == len(times):
 		return values[next-1]
 	}
 	return values[next-1] + (values[next]-values[next-1])*(time-times[next-1])/(times[next]-times[next-1])

@@ -21,7 +21,7 @@ type Part struct {
 	Offset, square float64
 }
 
-// PartsAt returns how the exits are spread over the interval that ends at a time point. In an exact table that is one time.
+// PartsAt returns how the exits are spread over the interval that ends at a time point. On the calendar grid that is one time.
 func PartsAt(points []TimePoint, time float64) []Part {
 	at, _ := slices.BinarySearchFunc(points, time, func(m TimePoint, time float64) int { return cmp.Compare(m.Time, time) })
 	if points[at].parts == nil {
