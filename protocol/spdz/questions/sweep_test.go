@@ -132,11 +132,11 @@ func (c cell) share() float64 {
 	switch ordinary := c.table.name == "ordinary"; {
 	case long.Run() && !long.IsSampled():
 		return 1
-	case ordinary && !c.mode.context.Exact && !c.mode.context.Coefficients:
+	case ordinary && !c.mode.context.Coefficients:
 		share = 0.2
 	case ordinary && c.mode.members == 0:
 		share = 0.03
-	case c.mode.context.Coefficients || c.mode.context.Exact:
+	case c.mode.context.Coefficients:
 		share = 0.001
 	}
 
@@ -203,10 +203,6 @@ func (s sweep) checkAgainstSums(c cell, a analysis.Answer) error {
 		return nil
 	case c.mode.stated == "noise":
 		return nearEstimates(a, want, 5)
-	case c.mode.context.Exact && (strings.Contains(c.text, ", 3)") || strings.HasPrefix(c.text, "pool")): // other knots, other draws
-		return nil
-	case c.mode.context.Exact:
-		return nearEstimates(a, want, 0.25)
 	}
 
 	return sameFigures(a, want, 0.01)
