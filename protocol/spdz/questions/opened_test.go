@@ -69,6 +69,9 @@ func (l *listener) opened(t *testing.T) (all []wide.Element) {
 	return all
 }
 
+// heartGroups is how many numbers the check of the sizes of heart's groups opens, before any sum.
+const heartGroups = 20
+
 // TestNothingElseOpens counts what opens in all messages of heart's whole fit. Each sum opens two integers a value, and each step
 // the coefficients and two coins, random numbers for the proofs. At the end, the variances open, how well the model fits, and
 // zeros that show that there is an inverse.
@@ -84,7 +87,7 @@ func TestNothingElseOpens(t *testing.T) {
 	if r.Steps > 6 || r.Solved != r.Steps*k+k+1+k || r.Sums != 2+14+2*13 {
 		t.Errorf("%d steps opened %d numbers, beside %d sums", r.Steps, r.Solved, r.Sums)
 	}
-	if got, want := len(l.opened(t)), 2*r.Sums+r.Solved+2*r.Steps; got != want {
+	if got, want := len(l.opened(t)), heartGroups+2*r.Sums+r.Solved+2*r.Steps; got != want {
 		t.Errorf("%d numbers opened, and %d should have", got, want)
 	}
 }
@@ -115,7 +118,8 @@ func TestOpenedOfAnAnswer(t *testing.T) {
 		}
 	}
 	const columns = 13
-	want := "n0n0n0n0" + // hospitals with enough patients, rows, hospitals with any, patients
+	want := strings.Repeat("r", heartGroups) + // no group is too small
+		"n0n0n0n0" + // hospitals with enough patients, rows, hospitals with any, patients
 		strings.Repeat("r", 9) + strings.Repeat("0", 51) + // the largest hospital has more rows than each of nine sizes
 		"rr" + // a coin for the proof that rows are small
 		"0" + // they are
