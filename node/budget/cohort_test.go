@@ -50,12 +50,32 @@ func (h testHome) loadText(text string, isNew bool) (d *Declaration, err error) 
 			d, err = Admit(h.t.Context(), h.dir, m)
 			return err
 		}
+		source.Declare = func(snapshot string) error { return d.Record(snapshot, "Ada") }
 	}
-	added, err := source.Add(h.t.Context(), h.dir)
-	if err != nil || !isNew {
+	if _, err = source.Add(h.t.Context(), h.dir); err != nil {
 		return nil, err
 	}
-	return d, d.Record(added.Table.Hash, "Ada")
+	return d, nil
+}
+
+func TestAnImportThatEndsBeforeItsDeclarationCanBeRepeated(t *testing.T) {
+	h := newHome(t)
+	h.add([]string{"a1", "a2", "a3"})
+	first, _ := tables.Latest(h.dir)
+
+	const text = "patient_id,age\nb1,41\nb2,52\nb3,63\n"
+	killed := tables.Import{File: filepath.Join(t.TempDir(), "new.csv"), Declare: func(string) error { return os.ErrClosed }}
+	require.NoError(t, os.WriteFile(killed.File, []byte(text), 0o600))
+	_, err := killed.Add(t.Context(), h.dir)
+	if current, _ := tables.Latest(h.dir); err == nil || current.Hash != first.Hash {
+		t.Fatalf("the undeclared table has become the current one (%v)", err)
+	}
+
+	d, err := h.loadText(text, true)
+	require.NoError(t, err)
+	if d.Cohort != 2 || d.Patients != 3 {
+		t.Errorf("the repetition declares %+v, want cohort 2 with 3 patients", d)
+	}
 }
 
 func (h testHome) add(ids ...[]string) {

@@ -162,7 +162,7 @@ func (t Table) replaceBy(e *export) error {
 	if now, _ := Latest(t.home); now.Hash != t.Hash {
 		return errors.New("another table has been imported meanwhile: repeat the command")
 	}
-	_, err := e.register(t.home, "", true)
+	_, err := e.register(t.home, Import{}, true)
 	return err
 }
 

@@ -102,16 +102,10 @@ func (f *dataAddFlags) take(ctx context.Context) (added tables.Added, cohort *bu
 			cohort, err = budget.Admit(ctx, f.home, m)
 			return err
 		}
+		source.Declare = func(snapshot string) error { return cohort.Record(snapshot, cmp.Or(f.as, cli.PersonName())) }
 	}
 	if added, err = source.Add(ctx, f.home); err != nil {
 		return added, nil, cli.BadInput(err)
-	}
-	if cohort == nil {
-		return added, nil, nil
-	}
-
-	if err := cohort.Record(added.Table.Hash, cmp.Or(f.as, cli.PersonName())); err != nil {
-		return added, nil, fmt.Errorf("the table is imported, but its patients are not declared new: %w; repeat the command", err)
 	}
 	return added, cohort, nil
 }
