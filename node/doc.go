@@ -53,6 +53,16 @@
 //
 // # Packages below node
 //
+// Computation: protocols driven over network and disk. The core is secagg, driver and what they import.
+//
+//   - secagg: secure aggregation of plain vectors, round after round. It imports no model, and applies no disclosure rules.
+//   - rounds: secure aggregation in a study, or of a Work of your own.
+//   - driver: the rounds of both, over libp2p and the write-ahead log.
+//   - mpc: interactive multi-party computation on secret shares, and key generation.
+//   - trainer: federated training with a user's program, such as a PyTorch script.
+//   - bulk: chunked peer-to-peer transfer of large updates and models.
+//   - frame, streams: the encoding of streams, and the audience of each.
+//
 // Federations: who the members are.
 //
 //   - identity: a hospital's Ed25519 key, and the signatures and sealed boxes made with it.
@@ -68,16 +78,6 @@
 //   - page: the web interface to that daemon.
 //   - job: one study at one hospital, from its table to its results.
 //   - health: whether a study makes progress, and who delays it.
-//
-// Computation: protocols driven over network and disk.
-//
-//   - secagg: secure aggregation of plain vectors, round after round. It imports no model, and applies no disclosure rules.
-//   - rounds: secure aggregation in a study, or of a Work of your own.
-//   - driver: the rounds of both, over libp2p and the write-ahead log.
-//   - mpc: interactive multi-party computation on secret shares, and key generation.
-//   - trainer: federated training with a user's program, such as a PyTorch script.
-//   - bulk: chunked peer-to-peer transfer of large updates and models.
-//   - frame, streams: the encoding of streams, and the audience of each.
 //
 // Disclosure control: what may leave the hospital.
 //

@@ -31,15 +31,10 @@ func sectionOf(t *testing.T, file, heading string) string {
 
 var readmeCommand = regexp.MustCompile(`(?m)^(?:go run ./cmd/)?hospital-node (.*?) *(#.*)?$`)
 
-// commandsIn returns the command lines in a text, without the program's name. A training of one's own gets only a few rounds.
+// commandsIn returns the command lines in a text, without the program's name. A sweep gets only one run.
 func commandsIn(text string) (lines []string) {
 	for _, match := range readmeCommand.FindAllStringSubmatch(text, -1) {
-		line := strings.Replace(match[1], "--runs 10", "--runs 1", 1)
-		isPrivateOutcome := strings.Contains(line, "--outcome") && !strings.Contains(line, "--exact")
-		if !isPrivateOutcome && (strings.Contains(line, "--outcome") || strings.HasPrefix(line, "demo patients.csv")) {
-			line += " --rounds 3"
-		}
-		lines = append(lines, line)
+		lines = append(lines, strings.Replace(match[1], "--runs 10", "--runs 1", 1))
 	}
 	return lines
 }
@@ -52,19 +47,22 @@ func TestTheReadmesFirstDemoPrintsWhatItShows(t *testing.T) {
 	w := newWorkspace(t, "dropouts")
 	printed := w.run(exitOK, strings.Replace(commandsIn(section)[0], "examples/dropouts/", "", 1))
 
-	// Only the last row has noise.
-	shown := strings.TrimSpace(strings.Split(section, "```")[3])
-	w.expect(printed, shown[:strings.LastIndex(shown, "\n")], "hospital-2 is killed after posting", "the update of hospital-2 still counts",
-		"rounds 6-8    sum without hospital-2", "Joining ", "epsilon = 3", "test key is public", "could read another's update")
+	for line := range strings.Lines(strings.TrimSpace(strings.Split(section, "```")[3])) {
+		if !strings.Contains(line, "all together, private") && !strings.HasPrefix(line, "Joining ") { // these depend on the noise
+			w.expect(printed, strings.TrimSpace(line))
+		}
+	}
+	w.expect(printed, "Joining ")
 	expectAtMost(t, printed, 25, 190)
 
 	// A demo's noise is fresh, so this bound only says that the median hospital gains. Package reference measures the AUC with fixed noise.
 	if got := figuresAfter(t, printed, `all together, private +2,000 +(\S+)`)[0]; !(got > 0.92) {
-		t.Errorf("the private network has an AUC of %v", got)
+		t.Errorf("the private model has an AUC of %v", got)
 	}
 }
 
-// The commands run as they stand, except for the two addresses and a short key. Each line of Chur is typed at the others, too.
+// The commands run as they stand, except for the two addresses, and the study's name, which a pipe needs.
+// Each line of Chur is typed at the others, too.
 func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 	long.SkipUnlessSlow(t)
 	t.Parallel()
@@ -79,9 +77,8 @@ func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 		}
 	}
 
-	var name string
-	sections := readmeSection(t, "## From a table to a federation") + readmeSection(t, "## Private or exact")
-	for _, line := range commandsIn(sections) {
+	const name = "readmission"
+	for _, line := range commandsIn(readmeSection(t, "## Three uses")) {
 		switch regexp.MustCompile(`^(study )?\w+`).FindString(line) {
 		case "testnet":
 			up := w.startTestnet(strings.TrimPrefix(line, "testnet up "))
@@ -100,41 +97,23 @@ func TestTheReadmeLeadsFromATableToAFederation(t *testing.T) {
 			typeAt("run --home chur &", others...)
 		case "confirm":
 			typeAt(line, append(others, "bern")...)
-		case "keys":
-			typeAt(line+" &", "bern")
-			typeAt("confirm CODE --home chur", others...)
-			require.NoError(t, r.jobs["keys make bern"].Wait())
 		case "study propose":
 			w.followAdvice(w.run(exitInput, line))
-		case "study show", "study approve":
+		case "study approve":
 			for _, home := range others {
-				name = w.latestStudy(home, 1)
-				w.run(exitOK, strings.NewReplacer("NAME", name, "chur", home).Replace(line))
+				w.run(exitOK, strings.Replace(line, "chur", home, 1)+" "+w.latestStudy(home, 1))
 			}
+		case "study watch":
+			w.run(exitOK, line+" "+name)
 		default:
 			w.run(exitOK, line)
 		}
 	}
 
 	w.run(exitOK, "study watch --home chur "+name)
-	w.expect(w.run(exitOK, "study results --home chur "+name), "selected curves and interactions predicts", "events at Chur")
-	w.expect(w.run(exitOK, "study results --verbose --home chur "+name), "hidden = 8", "Chur's patients alone", "accuracy")
+	w.expect(w.run(exitOK, "study results --home chur "+name), "A regression predicts", "events at Chur")
+	w.expect(w.run(exitOK, "study results --verbose --home chur "+name), "nnet(", "Chur's patients alone", "accuracy")
 	if printed := w.run(exitOK, "doctor --home aachen"); strings.Contains(printed, "Everything depends on") {
 		t.Errorf("the federation has a central point:\n%s", printed)
 	}
-}
-
-func TestTheReadmesProgramTrainsAndPredicts(t *testing.T) {
-	python := long.Torch(t)
-	t.Parallel()
-
-	section := readmeSection(t, "## Train your own model")
-	w := newWorkspace(t, "dropouts")
-	w.write("train.py", strings.TrimPrefix(strings.Split(section, "```")[3], "python")) // the second block; TestManual runs a script
-
-	var printed string
-	for _, line := range commandsIn(section) {
-		printed = w.run(exitOK, strings.Replace(line, "python3", python, 1))
-	}
-	w.expect(printed, "readmitted,prediction")
 }

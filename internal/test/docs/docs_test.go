@@ -120,6 +120,13 @@ func TestDocsBeginWithTwoCommands(t *testing.T) {
 	}
 }
 
+func TestTheReadmeIsShort(t *testing.T) {
+	text := read(t, filepath.Join(root, "README.md"))
+	if words, links := len(strings.Fields(text)), strings.Count(text, "]("); words > 900 || links > 25 {
+		t.Errorf("the README has %d words and %d links, want at most 900 and 25", words, links)
+	}
+}
+
 // The examples are what they say: a study with its task.
 func TestDocsExamplesAreValid(t *testing.T) {
 	s, err := study.Read(filepath.Join(root, "examples", "study.toml"))
