@@ -242,7 +242,7 @@ func (r *Round) endWithoutSet(c *choice, id Hash) {
 	o := &Outcome{
 		Set:      id,
 		Idle:     c.Holders.Parties(),
-		Unopened: fmt.Sprintf("fewer than %d hospitals dealt, or too few hold what was dealt", r.minSet),
+		Unopened: fmt.Sprintf("fewer than %d hospitals' updates arrived in time", r.minSet),
 	}
 	if len(o.Idle) > 0 {
 		o.Unopened = fmt.Sprintf("fewer than %d hospitals have an update", r.minSet)

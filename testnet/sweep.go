@@ -270,8 +270,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		f.Warnings = slices.Clone(s.cohort.Notes)
 	}
 	if p := s.study.Privacy; p != nil {
-		f.Warnings = append(f.Warnings, fmt.Sprintf("The runs add noise for ε = %g. A sweep only measures its effect, and its "+
-			"results are not private.", p.Epsilon))
+		f.Warnings = append(f.Warnings, fmt.Sprintf("The runs add noise for ε = %g, but a sweep's results are not private.", p.Epsilon))
 	}
 
 	for _, text := range e.Study.Analysis {
@@ -286,8 +285,9 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 		learner.LiftsRules = s.liftsRules
 		f.Learner = learner
 		if w.Questions.IsAdaptive() {
-			f.Warnings = append(f.Warnings, "Nobody is held back: each patient is scored as if left out of the training. "+
-				"Training alone and pooled training use the same method without noise.")
+			const method = "Nobody is held back: each patient is scored as if left out of the training. " +
+				"Training alone and pooled training use the same method without noise."
+			f.Warnings, f.Routine = append(f.Warnings, method), append(f.Routine, method)
 		}
 	case *programTraining:
 		f.Warnings = append(f.Warnings, w.plan.Warnings()...)

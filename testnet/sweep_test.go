@@ -319,7 +319,7 @@ func TestASweepRepeatsTheWarningsOnItsProgram(t *testing.T) {
 
 func TestASweepStatesItsEpsilon(t *testing.T) {
 	const manifest = "away = 0\nruns = 1\n[study]\ntask = \"synthetic\"\nrounds = 1\nprivacy = {epsilon = 3}\n"
-	if text := sweepInto(t, "", write(t, manifest, nil)).Text(); !strings.Contains(text, "ε = 3.") {
+	if text := sweepInto(t, "", write(t, manifest, nil)).Text(); !strings.Contains(text, "ε = 3,") {
 		t.Errorf("the report lacks ε:\n%s", text)
 	}
 }

@@ -145,7 +145,7 @@ func TestASweepDescribesAScriptedAbsence(t *testing.T) {
 
 	long.SkipIfShort(t)
 	printed := typeCommand(t, exitOK, strings.Fields(sweep+"--drop 2@train3+1")...)
-	w.expect(typeCommand(t, exitOK, strings.Fields(sweep+"--rounds 2 --away 0,0.1 --out "+t.TempDir())...), "Training alone, the best hospital")
+	w.expect(typeCommand(t, exitOK, strings.Fields(sweep+"--rounds 2 --away 0,0.1 --verbose --out "+t.TempDir())...), "Training alone, the best hospital")
 	if auc := figuresAfter(t, printed, `AUC +in a sum.*\n.* (0\.\d+) +3\.9\d `)[0]; !(auc > 0.5) || strings.Contains(printed, "random outage") {
 		t.Errorf("want an AUC, and no random outages:\n%s", printed)
 	}

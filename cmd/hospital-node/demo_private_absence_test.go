@@ -86,7 +86,7 @@ func TestASweepReportsTheWaitBeforeTheFirstGradient(t *testing.T) {
 	long.SkipIfShort(t)
 
 	for drop, want := range map[string]string{"2@2+2h": `4\.0 +8\d % +2\.[45] h`, "2@2": `3\.0 +9\d % +24 h`} {
-		printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--drop "+drop)...)
+		printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--verbose --drop "+drop)...)
 		if !regexp.MustCompile(want).MatchString(printed) || !strings.Contains(printed, "for all, before the first gradient") {
 			t.Errorf("--drop %s: want a row with %q, and the cause of the pause, in\n%s", drop, want, printed)
 		}
@@ -98,7 +98,7 @@ func TestAPrivateSweepHasAHelper(t *testing.T) {
 	long.SkipIfShort(t)
 
 	w := &workspace{t: t, dir: t.TempDir()}
-	printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--helper relay --mode virtual --out "+w.dir)...)
+	printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--verbose --helper relay --mode virtual --out "+w.dir)...)
 	w.expect(printed, "4 hospitals and 1 helper", " 4.0 ")
 }
 

@@ -132,13 +132,19 @@ func printSweep(ctx context.Context, a *cli.App, report *sweep.Report, out strin
 		return err
 	}
 
-	a.Printf("%s", report.Text())
+	if a.Verbose {
+		a.Printf("%s", report.Text())
+	} else {
+		a.Printf("%s", report.Brief())
+	}
 	if report.Reused > 0 {
 		a.Printf("%s had been saved, and did not run again: the release, the settings and the input files are the same.\n",
 			words.Count(report.Reused, "run"))
 	}
 	if out != "" {
-		a.Printf("Everything is in %s; open %s in a browser.\n", out, filepath.Join(out, curve.PageFile))
+		a.Printf("Report: %s\n", filepath.Join(out, curve.PageFile))
+	} else if !a.Verbose {
+		a.Printf("--verbose and --out DIR give the details.\n")
 	}
 	return err
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"consilium/internal/test/long"
 	"consilium/internal/test/require"
 	"consilium/testnet"
 )
@@ -57,4 +58,16 @@ func TestFlagsThatDoNotGoWithASweep(t *testing.T) {
 			t.Errorf("%s: got %v, want an input error with %q", args, err, want)
 		}
 	}
+}
+
+func TestASweepPrintsItsAnswerAndStops(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := newWorkspace(t, "dropouts")
+	printed := w.run(exitOK, "sim patients.csv --outcome readmitted --model mlp --scheme paillier --hospitals 8 --split readmitted:0.3 "+
+		"--away 0,0.1,0.3 --runs 2 --out sweep")
+	expectAtMost(t, printed, 14, 130)
+	w.expect(printed, "h for all hospitals, and then takes", "The real absence meanwhile was 1", "ε = 3", "Paillier is a stand-in", "The event is")
+	w.expect(w.read("sweep/report.html"), "The real absence meanwhile was 1", "rows in the file", "Split by readmitted")
 }

@@ -35,7 +35,7 @@ func TestAPrivateSweepScoresTheStudysOwnMethod(t *testing.T) {
 
 	sweep := func(flags string) *workspace {
 		w := &workspace{t: t, dir: t.TempDir()}
-		printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--out "+w.dir+" "+flags)...)
+		printed := typeCommand(t, exitOK, strings.Fields("sim "+privateSweepLine+"--verbose --out "+w.dir+" "+flags)...)
 		w.expect(printed, "of which 1 may be offline")
 		return w
 	}

@@ -329,7 +329,7 @@ func (r Report) partialCauses(hospital string) (sentences []string) {
 	}
 
 	for _, reason := range reasons {
-		sentences = append(sentences, fmt.Sprintf("The reason is known for %s: %s.", listRuns(runs[reason]), reason))
+		sentences = append(sentences, fmt.Sprintf("In %s, %s.", listRuns(runs[reason]), reason))
 	}
 	return sentences
 }

@@ -129,7 +129,18 @@ func vary(whole *fitted.Model, v *table.Variable) Input {
 		setApart(math.NaN())
 	}
 	in.Size = in.size(m.Scale)
+
+	// The sizes come first, so that all inputs are ranked over the same reach.
+	if c := findColumn(m.Network, fitted.Factor{Variable: v.Name}); c != nil && v.Range == table.NoRange {
+		in.Points = slices.DeleteFunc(in.Points, func(p Point) bool { return mayBeImpossible(p.Value, c.Mean, c.SD) })
+	}
 	return in
+}
+
+// mayBeImpossible judges a value of a number whose range is unknown. Unless the number is centred near 0, it may never be negative, and
+// it may be a proportion if its variance is at most mean × (1 − mean). A wrong guess only shortens a plot.
+func mayBeImpossible(x, mean, sd float64) bool {
+	return x < 0 && mean > sd/4 || x > 1 && sd*sd <= mean*(1-mean)
 }
 
 func (in Input) size(scale fitted.Scale) (size float64) {

@@ -161,6 +161,26 @@ func TestANumberWithoutARangeStaysNearItsCentre(t *testing.T) {
 	}
 }
 
+func TestANumberWithoutARangeTakesOnlyPossibleValues(t *testing.T) {
+	for name, c := range map[string]struct{ mean, sd, low, high float64 }{
+		"a probability":  {0.51, 0.35, 0, 1},
+		"a skewed value": {1.6, 2, 0, 4.6},
+		"a z-score":      {0.1, 1, -1.4, 1.6},
+	} {
+		a := drawAnswer(fitted.Value, 2)
+		v := a.Model.Dictionary.Find("x1")
+		v.Range, v.Step = table.NoRange, 0
+		column := findColumn(a.Model.Network, fitted.Factor{Variable: v.Name})
+		column.Mean, column.SD = c.mean, c.sd
+
+		points := vary(a.Model, v).Points
+		low, high := points[0].Value-c.low, c.high-points[len(points)-1].Value
+		if step := 0.15 * c.sd; !(low >= -1e-9 && low < step && high >= -1e-9 && high < step) {
+			t.Errorf("%s runs from %v to %v, want about %v to %v", name, points[0].Value, points[len(points)-1].Value, c.low, c.high)
+		}
+	}
+}
+
 func TestEachPlotOfARatioNamesItsReference(t *testing.T) {
 	for scale, want := range map[fitted.Scale][2]int{fitted.Hazard: {3, 2}, fitted.Probability: {0, 0}} {
 		a := drawAnswer(scale, 2)

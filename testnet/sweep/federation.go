@@ -33,6 +33,8 @@ type Federation struct {
 	Assumptions func(trains bool) string
 	// Warnings are sentences on the tables and the program, which reports repeat.
 	Warnings []string
+	// Routine has those of them that report nothing amiss, such as counts of rows. The brief text omits them.
+	Routine []string
 	// IsEdited, which only a program has, reports whether its files or its data have changed since the sweep began.
 	IsEdited func() bool
 	// Saved is the outcome of the saved run that this one repeats, or nil.

@@ -49,59 +49,64 @@ func (r *Report) findings(metric string) []string {
 		omissions = append(omissions, g.omissions(metric)...)
 	}
 
-	switch len(usable) {
-	case 0:
+	if len(usable) == 0 {
 		return []string{"No run finished."}
-	case 1:
-		return append([]string{usable[0].describe(metric)}, omissions...)
 	}
-	return append(compareRates(usable[0], usable[len(usable)-1], metric), omissions...)
+	low, high := usable[0], usable[len(usable)-1]
+	return slices.Concat(high.describeTime(low), high.describeMetric(low, metric), omissions)
 }
 
-// describe returns a sentence with the figures of a group in which some run has finished.
-func (g group) describe(metric string) string {
-	figures := "the median duration is " + words.Duration(g.medianSeconds())
-	if scores := g.sample(overall(metric)); len(scores) > 0 {
-		figures = fmt.Sprintf("the mean %s is %s, and %s", metric, formatScore(scores.mean()), figures)
-	}
-
+// describeTime says how long a group's study waits and takes, beside the group of the lowest rate, which may be the same. Some run has
+// finished in each. A short study that has waited for all sees far fewer absences than its rate, so the real share follows.
+func (g group) describeTime(low group) (sentences []string) {
+	text := fmt.Sprintf("At %s absence, the median run ", percent(g.away))
 	if g.hasOnlyGivenAbsences() {
-		return fmt.Sprintf("With the given absences, %s.", figures)
+		text = "With the given absences, the median run "
 	}
-	return fmt.Sprintf("At an absence rate of %s, %s.", percent(g.away), figures)
-}
-
-// compareRates returns the sentences on how the figures change between two groups, in each of which some run has finished.
-func compareRates(low, high group, metric string) []string {
-	before := low.sample(overall(metric))
-	after := high.sample(overall(metric))
-	scored := len(before) > 0 && len(after) > 0
-
-	changes := "the median duration " + describeChange(low.medianSeconds(), high.medianSeconds(), words.Duration)
-	if scored {
-		changes = fmt.Sprintf("the mean %s %s, and %s", metric, describeChange(before.mean(), after.mean(), formatScore), changes)
+	if wait := g.sample(startSeconds).quantile(0.5); wait > 0 {
+		text += fmt.Sprintf("waits %s for all hospitals, and then ", words.Duration(wait))
 	}
-	sentences := []string{fmt.Sprintf("Between absence rates of %s and %s, %s.", percent(low.away), percent(high.away), changes)}
 
-	changed := scored && formatScore(before.mean()) != formatScore(after.mean())
-	if changed && math.Abs(after.mean()-before.mean()) < max(before.sd(), after.sd()) {
-		sentences = append(sentences, fmt.Sprintf("The change in %s is smaller than the variation between seeds.", metric))
+	duration, before := words.Duration(g.medianSeconds()), words.Duration(low.medianSeconds())
+	switch text += "takes " + duration; {
+	case g.away == low.away:
+	case duration == before:
+		text += ", as at " + percent(low.away)
+	default:
+		text += fmt.Sprintf(" instead of %s at %s", before, percent(low.away))
 	}
-	if low.hasOnlyGivenAbsences() {
+
+	sentences = []string{text + "."}
+	if g.away > 0 || g.hasOnlyGivenAbsences() {
+		sentences = append(sentences, fmt.Sprintf("The real absence meanwhile was %s.", formatShares(g.sample((*Run).awayShare))))
+	}
+	if g.away != low.away && low.hasOnlyGivenAbsences() {
 		sentences = append(sentences, "The runs at 0 % have absences too.")
 	}
 	return sentences
 }
 
-// describeChange returns a predicate such as "rises from 1 to 2". Figures that format writes alike count as equal.
-func describeChange(from, to float64, format func(float64) string) string {
-	switch {
-	case format(from) == format(to):
-		return fmt.Sprintf("is %s at both", format(from))
-	case from < to:
-		return fmt.Sprintf("rises from %s to %s", format(from), format(to))
+// describeMetric is like describeTime. It returns nil unless both groups have the metric.
+func (g group) describeMetric(low group, metric string) []string {
+	before, after := low.sample(overall(metric)), g.sample(overall(metric))
+	if len(before) == 0 || len(after) == 0 {
+		return nil
 	}
-	return fmt.Sprintf("falls from %s to %s", format(from), format(to))
+
+	from, to := formatScore(before.mean()), formatScore(after.mean())
+	change := fmt.Sprintf("rises from %s to %s", from, to)
+	switch {
+	case g.away == low.away:
+		change = "is " + to
+	case from == to:
+		change = "stays at " + to
+	case after.mean() < before.mean():
+		change = fmt.Sprintf("falls from %s to %s", from, to)
+	}
+	if from != to && math.Abs(after.mean()-before.mean()) < max(before.sd(), after.sd()) {
+		change += ", within the variation between seeds"
+	}
+	return []string{fmt.Sprintf("The mean %s %s.", metric, change)}
 }
 
 // omissions returns the sentences on a group's runs that lack a duration or the metric. These tend to be the worst runs, so the

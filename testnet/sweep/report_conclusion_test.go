@@ -54,10 +54,13 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 	stalled := withEach(inventedRuns(0.3, 90, 0.9, 0.9), stall)
 	dropped := withEach(inventedRuns(0, 10, 0.29, 0.31), drop)
 	const (
-		between = "Between absence rates of 0 % and 30 %, "
-		slower  = "the median duration rises from 10 min to 20 min."
-		worse   = between + "the mean loss rises from 0.300 to 0.500, and " + slower
-		atZero  = "At an absence rate of 0 %, the mean loss is 0.300, and the median duration is 10 min."
+		at30   = "At 30 % absence, the median run takes 20 min"
+		nobody = " The real absence meanwhile was 0 %."
+		slower = at30 + " instead of 10 min at 0 %." + nobody
+		rises  = " The mean loss rises from 0.300 to 0.500."
+		worse  = slower + rises
+		atZero = "At 0 % absence, the median run takes 10 min. The mean loss is 0.300."
+		given  = "With the given absences, the median run takes 10 min. The real absence meanwhile was 10 %. The mean loss is 0.300."
 	)
 
 	for name, c := range map[string]struct {
@@ -71,26 +74,29 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 		},
 		"no rate of 0, and a gain by chance": {
 			runs: slices.Concat(inventedRuns(0.1, 20, 0.51, 0.53), absent),
-			want: "Between absence rates of 10 % and 30 %, the mean loss falls from 0.520 to 0.500, and the median duration is 20 min at both. " +
-				"The change in loss is smaller than the variation between seeds.",
+			want: at30 + ", as at 10 %." + nobody + " The mean loss falls from 0.520 to 0.500, within the variation between seeds.",
+		},
+		"a wait, and fewer absences than the rate": {
+			runs: slices.Concat(present, withEach(inventedRuns(0.3, 20, 0.45, 0.55), func(run *Run) { drop(run); run.StartWait = 3 * time.Hour })),
+			want: "At 30 % absence, the median run waits 3.0 h for all hospitals, and then takes 20 min instead of 10 min at 0 %. " +
+				"The real absence meanwhile was 5.0 %." + rises,
 		},
 		"a change that is rounded away": {
 			runs: slices.Concat(present, inventedRuns(0.3, 20, 0.29, 0.3101)),
-			want: between + "the mean loss is 0.300 at both, and " + slower,
+			want: slower + " The mean loss stays at 0.300.",
 		},
 		"statistical questions": {
 			runs: slices.Concat(inventedRuns(0, 10, none, none), inventedRuns(0.3, 20, none, none)),
-			want: between + slower,
+			want: slower,
 		},
 		"no model at one rate": {
 			runs: slices.Concat(present, inventedRuns(0.3, 20, none, none)),
-			want: between + slower + " At 30 %, the loss is missing for 2 finished runs.\n" +
+			want: slower + " At 30 %, the loss is missing for 2 finished runs.\n" +
 				"The trainings stopped after 0 to 2 rounds, so a short duration may mean an early stop.",
 		},
 		"given absences stall some runs": {
 			runs: slices.Concat(dropped, withEach(inventedRuns(0, 90, 0.9), stall)),
-			want: "With the given absences, the mean loss is 0.300, and the median duration is 10 min. " +
-				"With the given absences alone, only 2 of 3 runs finished, and the figures leave out the rest.",
+			want: given + " With the given absences alone, only 2 of 3 runs finished, and the figures leave out the rest.",
 		},
 		"early stops": {
 			runs: slices.Concat(present, withEach(inventedRuns(0.3, 20, 0.45, 0.55), stopEarly)),
@@ -114,11 +120,11 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 		},
 		"a scripted dropout": {
 			runs: dropped,
-			want: "With the given absences, the mean loss is 0.300, and the median duration is 10 min.",
+			want: given,
 		},
 		"a scripted dropout beside rates": {
 			runs: slices.Concat(dropped, absent),
-			want: worse + " The runs at 0 % have absences too.",
+			want: slower + " The runs at 0 % have absences too." + rises,
 		},
 		"a shard": {
 			runs:      present,
@@ -138,7 +144,7 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 		},
 	} {
 		r := &Report{runs: c.runs, Done: len(c.runs), Planned: len(c.runs) + c.elsewhere}
-		if got, _, _ := strings.Cut(r.Text(), "\n\n"); got != c.want {
+		if got, _, _ := strings.Cut(r.Brief(), "\n\n"); got != c.want {
 			t.Errorf("%s: the report begins with\n%s\nwant\n%s", name, got, c.want)
 		}
 	}
@@ -167,12 +173,25 @@ func TestThePageBeginsWithTheConclusionAndRepeatsNoSentence(t *testing.T) {
 		if got := strings.Count(page, "<figure>"); got != 9 {
 			t.Errorf("%q: the page has %d figures, want 9", schemes, got)
 		}
+		if !strings.Contains(page, "</svg>"+map[bool]string{false: "30 % away", true: "masked"}[r.compares()]+"</li>") {
+			t.Errorf("%q: the page has no legend as text", schemes)
+		}
 		for _, paragraph := range paragraphs {
 			for sentence := range strings.SplitSeq(strings.TrimSpace(paragraph[1]), ". ") {
 				if count := strings.Count(page, sentence); count > 1 {
 					t.Errorf("%q: the page has %q %d times, want once", schemes, sentence, count)
 				}
 			}
+		}
+	}
+}
+
+func TestOnlyAProgramsCaptionMentionsBatches(t *testing.T) {
+	for _, isProgram := range []bool{false, true} {
+		r := &Report{runs: inventedRuns(0, 10, 0.3), baselines: []*Baselines{{Pooled: Metrics{lossMetric: 0.3}}}}
+		r.runs[0].Setting.IsProgram = isProgram
+		if caption := r.qualitySection().Caption; strings.Contains(caption, "batches") != isProgram {
+			t.Errorf("a program: %v, but the caption is %q", isProgram, caption)
 		}
 	}
 }

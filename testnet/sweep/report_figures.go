@@ -168,8 +168,8 @@ func (r *Report) distributionFigure() figure.Figure {
 
 // Dimensions of the timelines, in pixels.
 const (
-	timelineWidth = 790
-	labelWidth    = 110
+	timelineWidth = 480
+	labelWidth    = 100
 	trackWidth    = timelineWidth - labelWidth - 10
 	titleHeight   = 30
 	axisHeight    = 20

@@ -62,7 +62,7 @@ func (r *Report) page(sections []section) ([]byte, error) {
 		view.Alone = r.describeAlone()
 		view.Conclusion = r.conclusion()
 		view.Introduction = r.introduction()
-		view.Summary = r.summary()
+		view.Summary = r.summary(false)
 		view.Quorum = r.quorumTable()
 		view.Durations = r.durationTable()
 		view.Time = r.timeTable()

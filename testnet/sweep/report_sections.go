@@ -21,6 +21,10 @@ type section struct {
 type drawing struct {
 	File string
 	SVG  template.HTML
+
+	// The page shows the panels one by one, and their legend as text, since the file's letters would be tiny on a phone.
+	Panels []template.HTML
+	Legend []figure.Sample
 }
 
 // draw adds a row of panels, unless one of them is blank.
@@ -31,7 +35,17 @@ func (s *section) draw(file string, panels ...figure.Figure) {
 
 	svg, err := figure.Row(panels...)
 	s.err = errors.Join(s.err, err)
-	s.Drawings = append(s.Drawings, drawing{file, template.HTML(svg)})
+	d := drawing{File: file, SVG: template.HTML(svg)}
+	for _, panel := range panels {
+		panel.OnPage = true
+		svg, err := panel.SVG()
+		s.err = errors.Join(s.err, err)
+		d.Panels = append(d.Panels, template.HTML(svg))
+	}
+	if legend := panels[0].Legend(); len(legend) > 1 {
+		d.Legend = legend
+	}
+	s.Drawings = append(s.Drawings, d)
 }
 
 // sections returns the sections that have a drawing, in the order of the page.
@@ -55,7 +69,7 @@ func (r *Report) overviewSection() section {
 	s := section{
 		Heading: "Overview",
 		Caption: "What absence does to the model and to the duration." +
-			r.ifBands(" The bands are one standard deviation on the left, and the range on the right."),
+			r.ifBands(" The bands are one standard deviation of the model's score, and the range of the duration."),
 	}
 	if metrics := r.metrics(); len(metrics) > 0 && len(r.sweptRates()) > 1 {
 		s.draw("overview.svg", r.qualityFigure(metrics[0]), r.durationFigure())
@@ -68,7 +82,7 @@ func (r *Report) qualitySection() section {
 		Heading: "Quality",
 		Caption: "The model that each run has kept." + r.ifBands(" Bands are one standard deviation over the seeds."),
 	}
-	if slices.ContainsFunc(r.baselines, func(b *Baselines) bool { return len(b.Pooled) > 0 }) {
+	if r.runs[0].Setting.IsProgram && len(r.baselines) > 0 {
 		s.Caption += " Where a program draws batches, pooled training draws them from all rows, and the federation takes a fixed share from " +
 			"each hospital. The two then differ by chance, and the federation's steadier batches can do better where hospitals are unlike."
 	}
@@ -105,10 +119,11 @@ func (r *Report) durationSection() section {
 }
 
 func (r *Report) absencesSection() section {
+	svg := r.timelines()
 	return section{
 		Heading:  "Absences",
 		Caption:  "Who was away when, in the first run of each rate. Red marks the pauses.",
-		Drawings: []drawing{{"absences.svg", r.timelines()}},
+		Drawings: []drawing{{File: "absences.svg", SVG: svg, Panels: []template.HTML{svg}}},
 	}
 }
 

@@ -32,7 +32,21 @@ var processorNote = fmt.Sprintf("The processor time is an estimate, not a measur
 // minRunsForPercentile is the smallest sample that reaches the 95th percentile with 95 % confidence: 1 − 0.95⁵⁹ > 0.95.
 const minRunsForPercentile = 59
 
-// Text returns the report for a terminal. A sweep of a single rate plans a study, and also gets the time without a quorum.
+// Brief returns the conclusion, the main columns and every warning.
+func (r *Report) Brief() string {
+	if len(r.runs) == 0 {
+		return r.Text()
+	}
+
+	simulated := "Times are simulated."
+	if !r.runs[0].OnNodes && slices.ContainsFunc(r.settings(), func(s Setting) bool { return s.Scheme == protocol.SchemePaillier }) {
+		simulated = "Times are simulated, and Paillier is a stand-in."
+	}
+	table := strings.TrimSuffix(aligned(r.summary(true)), "\n")
+	return strings.Join(slices.Concat(r.conclusion(), []string{"", table}, r.warnings(true), []string{simulated, ""}), "\n")
+}
+
+// Text returns the whole report for a terminal. A sweep of a single rate plans a study, and also gets the time without a quorum.
 func (r *Report) Text() string {
 	var b strings.Builder
 	if len(r.runs) == 0 {
@@ -40,7 +54,7 @@ func (r *Report) Text() string {
 	}
 
 	fmt.Fprintf(&b, "%s\n\n", strings.Join(r.conclusion(), "\n"))
-	fmt.Fprintf(&b, "%s\n\n%s\n", r.introduction(), aligned(r.summary()))
+	fmt.Fprintf(&b, "%s\n\n%s\n", r.introduction(), aligned(r.summary(false)))
 	b.WriteString(r.describeAlone())
 	if len(r.sweptRates()) == 1 {
 		fmt.Fprintf(&b, "%s\n%s\n", aligned(r.durationTable()), aligned(r.quorumTable()))
@@ -95,35 +109,44 @@ func (g group) row(cells ...string) []string {
 	return append(row, cells...)
 }
 
-// summary has a row for each rate and variant, which describes its finished runs.
-func (r *Report) summary() htmlpage.Table {
+// summary has a row for each rate and variant, which describes its finished runs. The brief one has fewer columns, and no spreads.
+func (r *Report) summary(isBrief bool) htmlpage.Table {
 	type column struct {
 		head   string
 		figure func(*Run) float64
 		format func(sample) string
 	}
-
 	var columns []column
-	if metrics := r.metrics(); len(metrics) > 0 {
-		columns = []column{{metrics[0], overall(metrics[0]), formatMetric}, {"worst hospital", worstHospital(metrics[0]), formatMetric}}
+	add := func(head string, figure func(*Run) float64, whole, brief func(sample) string) {
+		if !isBrief {
+			columns = append(columns, column{head, figure, whole})
+		} else if brief != nil {
+			columns = append(columns, column{head, figure, brief})
+		}
 	}
-	if slices.Index(r.metrics(), aucMetric) > 0 {
-		columns = append(columns, column{"AUC", overall(aucMetric), formatMetric})
+	formatMean := func(s sample) string { return formatMetric(sample{}.with(s.mean())) }
+
+	add("really away", (*Run).awayShare, formatShares, formatShares)
+	for i, metric := range r.metrics() {
+		switch {
+		case i == 0:
+			add(metric, overall(metric), formatMetric, formatMean)
+			add("worst hospital", worstHospital(metric), formatMetric, nil)
+		case metric == aucMetric:
+			add("AUC", overall(metric), formatMetric, formatMean)
+		case metric == concordanceMetric:
+			add(metric, overall(metric), formatMetric, formatMean)
+		}
 	}
-	if slices.Index(r.metrics(), concordanceMetric) > 0 {
-		columns = append(columns, column{concordanceMetric, overall(concordanceMetric), formatMetric})
-	}
-	columns = append(columns,
-		column{"in a sum", (*Run).InSum, formatHospitals},
-		column{"paused", (*Run).Paused, formatShares})
+	add("in a sum", (*Run).InSum, formatHospitals, nil)
+	add("paused", (*Run).Paused, formatShares, nil)
 	if r.waitsForStart() {
-		columns = append(columns, column{"wait for the start", startSeconds, formatMedianDuration})
+		add("wait", startSeconds, formatMedianDuration, formatMedianDuration)
 	}
-	columns = append(columns,
-		column{"duration", seconds, formatDurations},
-		column{"MB each", (*Run).MegabytesEach, func(s sample) string { return s.format(1, decimalsOf(s.mean(), 2), "") }})
+	add("duration", seconds, formatDurations, formatMedianDuration)
+	add("MB each", (*Run).MegabytesEach, func(s sample) string { return s.format(1, decimalsOf(s.mean(), 2), "") }, nil)
 	if r.comparesSchemes() {
-		columns = append(columns, column{"processor time (estimate)", processorSeconds, formatEstimate})
+		add("processor time (estimate)", processorSeconds, formatEstimate, formatEstimate)
 	}
 
 	t := htmlpage.Table{Name: "Results by absence rate", Head: r.head("finished")}
@@ -299,8 +322,8 @@ func (r *Report) nameRunsWith(caution string) string {
 	return strings.Join(parts, "; ")
 }
 
-// notes explain the table, and name what has gone wrong.
-func (r *Report) notes() (notes []string) {
+// warnings name what has gone wrong, and say how the tables were read.
+func (r *Report) warnings(isBrief bool) (notes []string) {
 	if r.setAside != "" {
 		notes = append(notes, r.setAside)
 	}
@@ -313,7 +336,7 @@ func (r *Report) notes() (notes []string) {
 
 	for _, setting := range r.settings() {
 		for _, warning := range setting.Warnings {
-			if warning != trainer.SameExamples { // the conclusion begins with it
+			if warning != trainer.SameExamples && !(isBrief && slices.Contains(setting.Routine, warning)) { // the conclusion has the former
 				notes = words.Add(notes, r.qualifyBySeed(warning))
 			}
 		}
@@ -330,7 +353,12 @@ func (r *Report) notes() (notes []string) {
 			}
 		}
 	}
+	return notes
+}
 
+// notes adds the explanations of the tables to the warnings.
+func (r *Report) notes() []string {
+	notes := r.warnings(false)
 	legend := "Figures are means ± standard deviations over the seeds, and durations are medians with their range."
 	if len(r.metrics()) > 0 {
 		legend += " Models are scored at all hospitals, including the absent ones."

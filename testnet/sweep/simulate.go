@@ -72,11 +72,13 @@ type Attendance struct {
 type Setting struct {
 	Subject     string   `json:"subject,omitempty"` // what is trained or asked
 	Asks        bool     `json:"asks,omitempty"`    // the study has questions, as opposed to a task or a program
+	IsProgram   bool     `json:"is_program,omitempty"`
 	Scheme      string   `json:"scheme"`
 	Tolerated   int      `json:"tolerated"` // hospitals that may be offline in the least demanding round
 	NeedsAll    bool     `json:"needs_all"` // in some round
 	Assumptions string   `json:"assumptions"`
 	Warnings    []string `json:"warnings,omitempty"`
+	Routine     []string `json:"routine,omitempty"` // see [Federation]
 	// WithoutQuorum is the calculated share of the time without a quorum, for each possible number of tolerated dropouts.
 	WithoutQuorum []float64 `json:"without_quorum"`
 }
@@ -383,9 +385,11 @@ func (s *simulation) setting() Setting {
 	setting := Setting{
 		Subject:       describeSubject(s.Study),
 		Asks:          s.Study.Asks(),
+		IsProgram:     s.Study.External != nil,
 		Scheme:        s.Study.Scheme,
 		Assumptions:   s.Assumptions(s.run.trainingRounds() > 0),
 		Warnings:      s.Warnings,
+		Routine:       s.Routine,
 		WithoutQuorum: s.WithoutQuorum[:most+1],
 	}
 
@@ -443,6 +447,14 @@ func (r *Run) shareOfSums(p protocol.Party) float64 {
 
 // Paused returns the share of the run's duration in which it waited for hospitals to return.
 func (r *Run) Paused() float64 { return r.share(r.Pauses) }
+
+// awayShare returns the share of the run's duration in which a hospital was away, on average.
+func (r *Run) awayShare() (mean float64) {
+	for _, h := range r.Hospitals {
+		mean += r.share(h.Absences) / float64(len(r.Hospitals))
+	}
+	return mean
+}
 
 // share returns the share of the run's duration that disjoint intervals take.
 func (r *Run) share(intervals []availability.Interval) float64 {

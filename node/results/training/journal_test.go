@@ -52,8 +52,8 @@ func TestEachAbsenceHasItsOwnReason(t *testing.T) {
 North was in 8 of 9 rounds, and missing in round 1.
 East was in 8 of 9 rounds, and missing in round 3: it was not connected.
 West was in 5 of 9 rounds, and missing in rounds 2 to 4 and 7.
-The reason is known for rounds 2 to 3: it was not connected.
-The reason is known for round 7: it had no update.
+In rounds 2 to 3, it was not connected.
+In round 7, it had no update.
 `
 	if got := r.Text(); !strings.HasSuffix(got, want) || len(r.Reasons) != 1 || strings.Contains(r.Joint().Text(), "connected") {
 		t.Errorf("%v\n%s", r.Reasons, got)

@@ -74,6 +74,8 @@ func (r Request) DraftDictionary(ctx context.Context, own table.Mapping, site st
 	if err != nil {
 		return Dictionary{}, cli.BadInput(err)
 	}
+	isSite := func(l table.LeftOut) bool { return sites != nil && l.Column == sites[0].Column } // which has the better reason
+	drafted.LeftOut = slices.DeleteFunc(drafted.LeftOut, isSite)
 	return Dictionary{
 		Text: []byte(remark + drafted.Dictionary), IsDrafted: true, Summary: drafted.Summary, LeftOut: append(drafted.LeftOut, sites...), term: r.term,
 	}, nil
