@@ -25,6 +25,9 @@ func TestStalledRoundEndsUnopened(t *testing.T) {
 			t.Fatalf("hospital %d: %+v", p, o)
 		}
 	}
+	if got, want := w.rounds[1].Outcome().Unopened, "fewer than 3 hospitals' updates arrived in time"; got != want {
+		t.Errorf("people read %q, want %q", got, want)
+	}
 }
 
 // TestNoEmptyChoiceWhileASetIsPossible: if a set is possible, no hospital votes to end the round. Neither a leader's proposal nor the

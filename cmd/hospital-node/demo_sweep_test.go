@@ -68,6 +68,6 @@ func TestASweepPrintsItsAnswerAndStops(t *testing.T) {
 	printed := w.run(exitOK, "sim patients.csv --outcome readmitted --model mlp --scheme paillier --hospitals 8 --split readmitted:0.3 "+
 		"--away 0,0.1,0.3 --runs 2 --out sweep")
 	expectAtMost(t, printed, 14, 130)
-	w.expect(printed, "h for all hospitals, and then takes", "The real absence meanwhile was 1", "ε = 3", "Paillier is a stand-in", "The event is")
-	w.expect(w.read("sweep/report.html"), "The real absence meanwhile was 1", "rows in the file", "Split by readmitted")
+	w.expect(printed, "h for all hospitals, and then takes", "the real absence meanwhile is 1", "ε = 3", "Paillier is a stand-in", "The event is")
+	w.expect(w.read("sweep/report.html"), "the real absence meanwhile is 1", "rows in the file", "Split by readmitted")
 }

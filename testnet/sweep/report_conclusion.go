@@ -76,10 +76,11 @@ func (g group) describeTime(low group) (sentences []string) {
 		text += fmt.Sprintf(" instead of %s at %s", before, percent(low.away))
 	}
 
-	sentences = []string{text + "."}
 	if g.away > 0 || g.hasOnlyGivenAbsences() {
-		sentences = append(sentences, fmt.Sprintf("The real absence meanwhile was %s.", formatShares(g.sample((*Run).awayShare))))
+		text += "; the real absence meanwhile is " + formatShares(g.sample((*Run).awayShare))
 	}
+
+	sentences = []string{text + "."}
 	if g.away != low.away && low.hasOnlyGivenAbsences() {
 		sentences = append(sentences, "The runs at 0 % have absences too.")
 	}

@@ -55,12 +55,12 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 	dropped := withEach(inventedRuns(0, 10, 0.29, 0.31), drop)
 	const (
 		at30   = "At 30 % absence, the median run takes 20 min"
-		nobody = " The real absence meanwhile was 0 %."
-		slower = at30 + " instead of 10 min at 0 %." + nobody
+		nobody = "; the real absence meanwhile is 0 %."
+		slower = at30 + " instead of 10 min at 0 %" + nobody
 		rises  = " The mean loss rises from 0.300 to 0.500."
 		worse  = slower + rises
 		atZero = "At 0 % absence, the median run takes 10 min. The mean loss is 0.300."
-		given  = "With the given absences, the median run takes 10 min. The real absence meanwhile was 10 %. The mean loss is 0.300."
+		given  = "With the given absences, the median run takes 10 min; the real absence meanwhile is 10 %. The mean loss is 0.300."
 	)
 
 	for name, c := range map[string]struct {
@@ -74,12 +74,12 @@ func TestTheTextBeginsWithATrueConclusion(t *testing.T) {
 		},
 		"no rate of 0, and a gain by chance": {
 			runs: slices.Concat(inventedRuns(0.1, 20, 0.51, 0.53), absent),
-			want: at30 + ", as at 10 %." + nobody + " The mean loss falls from 0.520 to 0.500, within the variation between seeds.",
+			want: at30 + ", as at 10 %" + nobody + " The mean loss falls from 0.520 to 0.500, within the variation between seeds.",
 		},
 		"a wait, and fewer absences than the rate": {
 			runs: slices.Concat(present, withEach(inventedRuns(0.3, 20, 0.45, 0.55), func(run *Run) { drop(run); run.StartWait = 3 * time.Hour })),
-			want: "At 30 % absence, the median run waits 3.0 h for all hospitals, and then takes 20 min instead of 10 min at 0 %. " +
-				"The real absence meanwhile was 5.0 %." + rises,
+			want: "At 30 % absence, the median run waits 3.0 h for all hospitals, and then takes 20 min instead of 10 min at 0 %; " +
+				"the real absence meanwhile is 5.0 %." + rises,
 		},
 		"a change that is rounded away": {
 			runs: slices.Concat(present, inventedRuns(0.3, 20, 0.29, 0.3101)),
@@ -155,8 +155,8 @@ func TestThePageBeginsWithTheConclusionAndRepeatsNoSentence(t *testing.T) {
 	for _, schemes := range [][]string{{""}, {"shamir", "masked"}} {
 		r := &Report{}
 		for _, away := range []float64{0, 0.3} {
-			for _, scheme := range schemes {
-				r.runs = append(r.runs, underScheme(scheme, inventedRuns(away, 10, 0.3+away, 0.4+away))...)
+			for i, scheme := range schemes {
+				r.runs = append(r.runs, underScheme(scheme, inventedRuns(away, 10, 0.3+away, 0.4+away+0.1*float64(i)))...)
 			}
 		}
 
