@@ -30,6 +30,7 @@ func (r *AskReport) compareAlone(ctx context.Context, c *cohort.Cohort, reseeded
 	if r.Training == nil || !s.Suits() {
 		return nil
 	}
+	s.Report = r.Training[0]
 	joint := s.Joint()
 	if joint.Tested == 0 {
 		return nil

@@ -132,7 +132,7 @@ func (r *tablesReader) splitTable(s *scenario, file string) error {
 	}
 	r.parts, r.sources = parts, parts.Sources()
 	if parts.Note != "" {
-		s.cohort.Notes = []string{parts.Note}
+		s.cohort.Notes, s.cohort.SplitNote = []string{parts.Note}, parts.Note
 	}
 	return nil
 }

@@ -268,6 +268,7 @@ func (e *experiment) Open(ctx context.Context, away float64, seed uint64) (*swee
 
 	if s.cohort != nil {
 		f.Warnings = slices.Clone(s.cohort.Notes)
+		f.Routine = append(slices.Clone(s.cohort.Routine), s.cohort.SplitNote)
 	}
 	if p := s.study.Privacy; p != nil {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("The runs add noise for ε = %g, but a sweep's results are not private.", p.Epsilon))

@@ -119,7 +119,7 @@ func TestAPrivateDemoEndsWithItsMethodWithoutNoise(t *testing.T) {
 	}
 	w.expect(w.read("model/index.html"), "A regression predicts readmitted = yes with an AUC of", "estimated through noise from the training patients")
 	for _, page := range []string{"model/index.html", "model/report.html"} {
-		w.expect(w.read(page), "epsilon = 8, delta = 1e-05", "all together, private", "Choosing a threshold")
+		w.expect(w.read(page), "epsilon = 8, delta = 0.00001", "all together, private", "Choosing a threshold")
 	}
 	w.expect(w.read("model/model-1.json"), `"epsilon": 8`)
 	for _, untrue := range []string{"The remedies are", "All other rounds wait"} {

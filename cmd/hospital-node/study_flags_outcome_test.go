@@ -160,6 +160,8 @@ func TestARehearsalSaysWhatItsDraftDoes(t *testing.T) {
 	} {
 		if _, printed := prepareDemo(t, writeTables(t, c.table)+"--exact "+c.flags); !strings.Contains(printed, c.want) {
 			t.Errorf("want %q in:\n%s", c.want, printed)
+		} else if strings.Count(printed, `leaves out "site"`) > 1 {
+			t.Errorf("want one reason for leaving out the site:\n%s", printed)
 		}
 	}
 }

@@ -149,7 +149,7 @@ func TestAPrivateResultStatesItsGuaranteeThresholdsAndOwnFigures(t *testing.T) {
 	}
 
 	report := r.reportAtFirst(t)
-	for _, want := range []string{"(epsilon = 3, delta = 1e-05)", "Ash alone", "Joining has", "events at Ash", "sensitivity", "95 % interval"} {
+	for _, want := range []string{"(epsilon = 3, delta = 0.00001)", "Ash alone", "Joining has", "events at Ash", "sensitivity", "95 % interval"} {
 		if !strings.Contains(report.Text(), want) {
 			t.Errorf("%q is missing in:\n%s", want, report.Text())
 		}

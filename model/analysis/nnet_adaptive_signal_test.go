@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -89,6 +90,9 @@ func measureLabModels(t *testing.T, call string, c labCohort) (mean labFigures) 
 		mean.auc += curve.MeasureAUC("auc", risks, events, 0)[0].Estimate / labSeeds
 		mean.stated += float64(a.Glance["auc"]) / labSeeds
 		mean.warned += strings.Count(a.Note, "No signal stood out")
+		if strings.Contains(a.Note, "the same for every patient") && slices.Max(risks)-slices.Min(risks) > 1e-9 {
+			t.Errorf("the risks run from %v to %v, but the note is %q", slices.Min(risks), slices.Max(risks), a.Note)
+		}
 	}
 	return mean
 }

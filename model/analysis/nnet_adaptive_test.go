@@ -488,7 +488,7 @@ func TestTheChosenUnitsSurviveTheModelFile(t *testing.T) {
 			t.Errorf("%s: the network's squared error is %v, want well below the regression's %v", outcome, ofNetwork, ofRegression)
 		}
 		checkStatedShare(t, a, outside)
-		for _, want := range []string{"Curves: age", "age with marker", "(epsilon = 3, delta = 1e-05)"} {
+		for _, want := range []string{"Curves: age", "age with marker", "(epsilon = 3, delta = 0.00001)"} {
 			if !strings.Contains(a.Note, want) {
 				t.Errorf("%s: the note %q lacks %q", outcome, a.Note, want)
 			}

@@ -62,7 +62,7 @@ func TestEachCoefficientHasItsOwnWidening(t *testing.T) {
 				continue
 			}
 			answered++
-			if !strings.Contains(a.Note, "most that of") || !strings.Contains(a.Note, "epsilon = 3, delta = 1e-05") {
+			if !strings.Contains(a.Note, "most that of") || !strings.Contains(a.Note, "epsilon = 3, delta = 0.00001") {
 				t.Errorf("%s, seed %d: the note lacks the widest interval or epsilon: %s", text, seed, a.Note)
 			}
 			for i, term := range a.Terms {

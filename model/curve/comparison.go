@@ -187,9 +187,10 @@ func (r Report) describeComparison(c *Comparison, patients string) []string {
 		return []string{fmt.Sprintf(r.verdict(c), name), figures}
 	}
 	rounded := func(x float64) float64 { return math.Round(1000*x)/1000 + 0 } // the sum turns −0 into 0
-	gain := fmt.Sprintf("The gain is %.3f (95 %% interval %.3f to %.3f).", rounded(c.Difference), rounded(c.Interval[0]), rounded(c.Interval[1]))
+	difference := rounded(rounded(c.AUC) - rounded(own.Alone["auc"]))         // of the figures as they are printed
+	gain := fmt.Sprintf("The gain is %.3f (95 %% interval %.3f to %.3f).", difference, rounded(c.Interval[0]), rounded(c.Interval[1]))
 	if c.Dependent {
-		gain = fmt.Sprintf("The gain of %.3f has no interval, because some patients have several rows.", rounded(c.Difference))
+		gain = fmt.Sprintf("The gain of %.3f has no interval, because some patients have several rows.", difference)
 	}
 	return []string{fmt.Sprintf(r.verdict(c), name), figures, gain}
 }

@@ -58,12 +58,12 @@ func TestTheBenefitIsSaidPlainly(t *testing.T) {
 		"Joining has helped Chur.":                                   {scoredBy(120, strong), scoredBy(120, chance)},
 		"Joining has not helped Chur: its own model is better here.": {scoredBy(120, chance), scoredBy(120, strong)},
 		"Joining may have helped Chur":                               {scoredBy(120, strong), scoredBy(120, fair)},
-		"The gain is 0.053 (95 % interval -0.077 to 0.182).":         {scoredBy(120, strong), scoredBy(120, fair)},
+		"The gain is 0.052 (95 % interval -0.077 to 0.182).":         {scoredBy(120, strong), scoredBy(120, fair)}, // 0.786 − 0.734
 		"Joining has made no clear difference to Chur.":              {scoredBy(120, fair), scoredBy(120, fair)},
 		"Joining may not have helped Chur":                           {scoredBy(120, fair), scoredBy(120, strong)},
 		"Chur has too few test patients to tell":                     {scoredBy(22, strong), scoredBy(22, fair)},
 		"The gain is 0.000":                                          {scoredBy(120, fair), scoredBy(120, fair)},
-		"0.053 has no interval":                                      {repeated, scoredBy(120, fair)},
+		"0.052 has no interval":                                      {repeated, scoredBy(120, fair)},
 		"has a loss of 0.250":                                        {scoredBy(22, strong), scoredBy(22, fair)}, // four events
 		"has an AUC of":                                              {scoredBy(23, strong), scoredBy(23, fair)},
 	} {

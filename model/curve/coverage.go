@@ -95,13 +95,17 @@ func (r Report) Lacking() []string {
 
 // MissedAll reports whether a hospital was in no round of an ended training, nor in its final test if it has one.
 func (r Report) MissedAll(hospital string) bool {
-	missed := 0
+	return r.End != Running && r.Missed(hospital) == r.Round() && (len(r.Metrics) == 0 || slices.Contains(r.Untested, hospital))
+}
+
+// Missed returns the number of rounds whose sums lack a hospital.
+func (r Report) Missed(hospital string) (rounds int) {
 	for _, a := range r.absences() {
 		if a.Hospital == hospital {
-			missed += a.To - a.From + 1
+			rounds += a.To - a.From + 1
 		}
 	}
-	return r.End != Running && missed == r.Round() && (len(r.Metrics) == 0 || slices.Contains(r.Untested, hospital))
+	return rounds
 }
 
 // testOmissions names the hospitals that have not tested the result. The final figures are a sum of their own, and may lack others than

@@ -1,6 +1,9 @@
 package privacy
 
-import "fmt"
+import (
+	"fmt"
+	"strconv"
+)
 
 // Guarantee is the (ε, δ) of differential privacy that a study's hospitals have approved for each patient. Results and model files store it.
 type Guarantee struct {
@@ -8,9 +11,9 @@ type Guarantee struct {
 	Delta   float64 `json:"delta"`
 }
 
-// String returns "epsilon = 3, delta = 1e-05".
+// String returns "epsilon = 3, delta = 0.00001". A browser would break a line within 1e-05.
 func (g Guarantee) String() string {
-	return fmt.Sprintf("epsilon = %v, delta = %v", g.Epsilon, g.Delta)
+	return fmt.Sprintf("epsilon = %v, delta = %s", g.Epsilon, strconv.FormatFloat(g.Delta, 'f', -1, 64))
 }
 
 // Sentence states the guarantee for readers of a result.

@@ -130,7 +130,11 @@ func (p Page) about() string {
 	if p.Population != "" {
 		whom += " (" + p.Population + ")"
 	}
-	return fmt.Sprintf("%s of %s, %s.", whom, words.And(words.Names(p.Hospitals)), p.When.Format("2 January 2006"))
+	hospitals := words.And(words.Names(p.Hospitals))
+	if len(p.Trainings) > 0 && p.Trainings[0].Underserved() != nil {
+		hospitals += " (the training partly lacks " + words.And(words.Names(p.Trainings[0].Underserved())) + ")"
+	}
+	return fmt.Sprintf("%s of %s, %s.", whom, hospitals, p.When.Format("2 January 2006"))
 }
 
 func titleOf(a analysis.Answer) string { return cmp.Or(a.Title, kindOf(a).title) }

@@ -24,7 +24,7 @@ func TestEveryFormOfAPrivateAnswerShowsItsNoise(t *testing.T) {
 	regression := analysis.Answer{Terms: []analysis.Term{{Term: "age", Estimate: 1, StdError: 1, More: &result.Figures{result.Widening: 6}}}}
 
 	for want, a := range map[string]analysis.Answer{
-		"±1.5": table1, "(±2.5)": table1, "≤61": table1, "×6.00": regression, "epsilon = 3, delta = 1e-05": {Refused: "too few patients"},
+		"±1.5": table1, "(±2.5)": table1, "≤61": table1, "×6.00": regression, "epsilon = 3, delta = 0.00001": {Refused: "too few patients"},
 	} {
 		a.Privacy = &privacy.Guarantee{Epsilon: 3, Delta: 1e-5}
 		d := &table.Dictionary{}

@@ -50,7 +50,7 @@ func TestAPrivatePageBeginsWithItsAnswerAndItsGuarantee(t *testing.T) {
 	want := []string{
 		"A regression predicts ill with an AUC of 0.83 (95 % interval 0.79 to 0.89), estimated through noise from the training patients " +
 			"and corrected for overfitting.",
-		"Noise protects each patient (epsilon = 3, delta = 1e-05).",
+		"Noise protects each patient (epsilon = 3, delta = 0.00001).",
 	}
 	if got := Summary(a); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

@@ -77,11 +77,29 @@ Oak was in 4 of 8 rounds, and missing in rounds 2 to 5.
 Oak missed much of this model's training, so it may serve that hospital's patients worse.
 It was not judged.
 It is flawed.
-Noise protects each patient (epsilon = 3, delta = 1e-05).
+Noise protects each patient (epsilon = 3, delta = 0.00001).
 `
 	for hasFigures, want := range map[bool]string{false: figures + rest, true: rest} {
 		if got := Text(page, Reader{Findings: []string{"Glucose differs."}, IsBrief: true, HasFigures: hasFigures}); got != want {
 			t.Errorf("got\n%swant\n%s", got, want)
+		}
+	}
+}
+
+func TestASurvivalFigureNamesWhomItLacks(t *testing.T) {
+	answer, training := networkAnswer(), secondNetwork()
+	answer.Glance = map[string]analysis.Number{"concordance": 0.67}
+	training.Question, training.Untested, training.Metrics = 1, []string{"oak"}, []string{"loss"}
+	page := report.Page{Answers: []analysis.Answer{answer}, Trainings: []curve.Report{training}, Hospitals: training.Hospitals}
+
+	const lacks = "lack the test examples of Oak."
+	if text := Text(page, Reader{IsBrief: true}); !strings.Contains(text, lacks) {
+		t.Errorf("want %q in\n%s", lacks, text)
+	}
+	html, err := report.HTML(page)
+	for _, want := range []string{lacks, "and Oak (the training partly lacks Oak)"} {
+		if err != nil || !strings.Contains(string(html), want) {
+			t.Errorf("want %q in the page, got the error %v", want, err)
 		}
 	}
 }

@@ -278,7 +278,7 @@ func TestAStoppedTrainingStatesTheApprovedEpsilon(t *testing.T) {
 
 		await.Until(t, "the results state epsilon", func() bool {
 			text, _ := os.ReadFile(filepath.Join(f.Homes[1], "results", "net", curve.PageFile)) // it is still to be written
-			return strings.Contains(string(text), "Noise protects each patient (epsilon = 3, delta = 1e-05)")
+			return strings.Contains(string(text), "Noise protects each patient (epsilon = 3, delta = 0.00001)")
 		})
 	})
 }

@@ -25,6 +25,7 @@ type Cohort struct {
 	Drafted    string   // what the dictionary says, if it was drafted from the tables
 	Notes      []string // how the tables were read, and what could not be used
 	Routine    []string // those of the notes that only --verbose prints
+	SplitNote  string   // the one that says how a single table was divided, or ""
 	Names      []string
 	Tables     []*table.Table
 

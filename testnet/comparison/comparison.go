@@ -156,6 +156,7 @@ type Study struct {
 	State   analysis.Known
 	Names   []string
 	Tables  []*table.Table
+	Report  curve.Report // of the training, for its absences
 }
 
 // Suits reports whether the network is small enough to be trained again for a table. The private method costs no more than its study.
@@ -177,23 +178,41 @@ func (s Study) Table(joint curve.Point, b *reference.NetworkBaselines) *Table {
 	for i, p := range b.Alone {
 		alone = append(alone, NewModel(s.Names[i]+" alone", p))
 	}
+	scored := unit
 	if s.Network.IsAdaptive() {
-		together := []Model{NewModel("all together, no noise", b.Pooled), NewModel("all together, private", joint)}
-		t := New(fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, unit)), unit, alone, together, together[1])
-		if t != nil {
-			t.Note = "All models are trained by the same method. Only the last, which is the study's, has noise.\n" +
-				"Each patient is scored as if left out of the training."
-		}
-		return t
+		joint.Examples = s.privateExamples(joint.Examples, b.Alone)
+	} else {
+		joint.Examples, scored = s.meanExamples(), "test "+unit
 	}
-
-	joint.Examples = s.meanExamples()
-	caption := fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, "test "+unit))
+	caption := fmt.Sprintf("On the %s of all hospitals", words.Count(joint.Tested, scored))
 	if total := b.Pooled.Examples; joint.Examples < total {
 		caption += fmt.Sprintf(" (a round of training had %s of the %s, on average)", words.Thousands(joint.Examples), words.Count(total, unit))
 	}
-	together := NewModel("all together", joint)
-	return New(caption, unit, alone, []Model{together}, together)
+
+	if !s.Network.IsAdaptive() {
+		together := NewModel("all together", joint)
+		return New(caption, unit, alone, []Model{together}, together)
+	}
+	together := []Model{NewModel("all together, no noise", b.Pooled), NewModel("all together, private", joint)}
+	t := New(caption, unit, alone, together, together[1])
+	if t != nil {
+		t.Note = "All models are trained by the same method. Only the last, which is the study's, has noise.\n" +
+			"Each patient is scored as if left out of the training."
+	}
+	return t
+}
+
+// privateExamples is meanExamples for the private method, whose sums count nobody. It is the total unless some hospital has missed much
+// of the training, since a model still learns from the patients of one that was briefly away.
+func (s Study) privateExamples(total int, alone []curve.Point) int {
+	if s.Report.Underserved() == nil {
+		return total
+	}
+	missed := 0
+	for i, name := range s.Names {
+		missed += alone[i].Examples * s.Report.Missed(name)
+	}
+	return total - missed/s.Report.Round()
 }
 
 // meanExamples returns the mean number of examples in the sums of the training.

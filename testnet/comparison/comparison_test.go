@@ -37,3 +37,14 @@ func TestTheVerdictCountsTheHospitalsThatClearlyGain(t *testing.T) {
 		}
 	}
 }
+
+func TestAPrivateModelCountsAHospitalThatWasLongAwayInPart(t *testing.T) {
+	for lastMissed, want := range map[int]int{5: 2000, 22: 1546} {
+		s := Study{Names: []string{"ash", "oak"}}
+		s.Report = curve.Report{Hospitals: s.Names, Chosen: 22, Points: []curve.Point{{Round: 22}}}
+		s.Report.AddAbsence("oak", 3, lastMissed, false)
+		if got := s.privateExamples(2000, []curve.Point{{Examples: 1500}, {Examples: 500}}); got != want {
+			t.Errorf("without oak in rounds 3 to %d, the model has %d patients, want %d", lastMissed, got, want)
+		}
+	}
+}

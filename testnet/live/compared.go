@@ -6,11 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 	"time"
 
 	"consilium/model/curve"
 	"consilium/node"
 	"consilium/node/job"
+	"consilium/node/results"
 	"consilium/node/roster"
 	"consilium/node/rounds"
 	"consilium/node/service"
@@ -151,6 +153,10 @@ func (p *poller) tableOf(ctx context.Context, member *standing.Resident, l *serv
 	joint := s.Joint()
 	if joint.Tested == 0 {
 		return nil, nil
+	}
+
+	if reports, _ := curve.Read(results.Folder(member.Home, filepath.Base(l.Results))); len(reports) > 0 { // the results report a fault
+		s.Report = reports[0]
 	}
 
 	baselines, err := reference.CompareNetwork(ctx, s.Network, s.Tables)

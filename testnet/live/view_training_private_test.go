@@ -14,7 +14,7 @@ func TestAPrivateModelHasItsResultInPlaceOfACurve(t *testing.T) {
 	r.Points = []curve.Point{{Round: 1, Metrics: map[string]float64{"loss": 0.47}}}
 	running, err := newTrainingView(&r, false)
 	require.NoError(t, err)
-	expectAll(t, fmt.Sprintf("%+v", running), "IsEstimated:true", "epsilon = 3, delta = 1e-05", "after the last round")
+	expectAll(t, fmt.Sprintf("%+v", running), "IsEstimated:true", "epsilon = 3, delta = 0.00001", "after the last round")
 
 	r.End = curve.Finished
 	r.AUC = []curve.AUC{{Metric: "auc", Estimate: 0.76, Interval: [2]float64{0.71, 0.83}}}
