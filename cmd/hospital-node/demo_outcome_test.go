@@ -138,14 +138,14 @@ func TestAPrivateDemoEndsWithItsMethodWithoutNoise(t *testing.T) {
 }
 
 func TestASweepDescribesAScriptedAbsence(t *testing.T) {
-	const sweep = "sim ../../examples/guide/bern.csv --outcome readmitted --exact --rounds 25 --runs 1 "
+	const sweep = "sim ../../examples/guide/bern.csv --outcome readmitted --exact --rounds 25 --runs 1 --verbose "
 	w := &workspace{t: t}
 	w.expect(typeCommand(t, exitInput, strings.Fields(sweep+"--away 0 --hospitals 4,8")...), "--hospitals 4 and then --hospitals 8")
 	w.expect(typeCommand(t, exitInput, strings.Fields(sweep+"--away c:0.5")...), `away = "0.5" in its [[hospital]]`)
 
 	long.SkipIfShort(t)
 	printed := typeCommand(t, exitOK, strings.Fields(sweep+"--drop 2@train3+1")...)
-	w.expect(typeCommand(t, exitOK, strings.Fields(sweep+"--rounds 2 --away 0,0.1 --verbose --out "+t.TempDir())...), "Training alone, the best hospital")
+	w.expect(typeCommand(t, exitOK, strings.Fields(sweep+"--rounds 2 --away 0,0.1 --out "+t.TempDir())...), "Training alone, the best hospital")
 	if auc := figuresAfter(t, printed, `AUC +in a sum.*\n.* (0\.\d+) +3\.9\d `)[0]; !(auc > 0.5) || strings.Contains(printed, "random outage") {
 		t.Errorf("want an AUC, and no random outages:\n%s", printed)
 	}
