@@ -1,8 +1,11 @@
 package node
 
 import (
+	"cmp"
+	"path/filepath"
 	"time"
 
+	"consilium/internal/base/durable"
 	"consilium/protocol"
 )
 
@@ -20,6 +23,19 @@ const (
 type absence struct {
 	since  time.Time // zero while it is connected
 	logged bool
+	before time.Time // when it began, if that was in the node's previous run
+}
+
+// recallAbsences takes over the absences in the status that the previous run has left.
+func (h *Hospital) recallAbsences() {
+	var left struct{ Away map[string]time.Time }
+	_ = durable.ReadJSON(filepath.Join(h.Home, statusFile), &left) // without it, they are dated to this start
+
+	h.peers.mu.Lock()
+	defer h.peers.mu.Unlock()
+	for _, party := range h.Others() {
+		h.peers.away[party].before = left.Away[h.Name(party)]
+	}
 }
 
 // trackAbsences updates the absences at every tick of the status. It logs one line when a hospital is lost, and one when it is
@@ -82,7 +98,7 @@ func (h *Hospital) awaySince() map[string]time.Time {
 	defer h.peers.mu.Unlock()
 	for party, a := range h.peers.away {
 		if !a.since.IsZero() {
-			all[h.Name(protocol.Party(party))] = a.since.UTC()
+			all[h.Name(protocol.Party(party))] = cmp.Or(a.before, a.since).UTC()
 		}
 	}
 	return all

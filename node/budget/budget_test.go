@@ -79,7 +79,7 @@ func TestTheRiskAfterAStudyIncludesTheEarlierOnes(t *testing.T) {
 	}
 
 	// Ten studies have ρ = 0.306, and Φ(√(2ρ)/2) = 0.65. One alone gives 0.55.
-	got, _, err := Bill{Charge: privacy.Charge{Rho: study(9).Charge.Rho}}.Describe(home)
+	got, _, err := Bill{Charge: privacy.Charge{Rho: study(9).Charge.Rho}}.Describe(home, 0)
 	if want := "65 of 100 cases after this study"; err != nil || !strings.Contains(got, want) {
 		t.Errorf("got %q and %v, want %q", got, err, want)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"consilium/internal/base/durable"
+	"consilium/model/privacy"
 )
 
 // This file ties the folder of a study to its charges in the record.
@@ -48,12 +49,31 @@ func (b Bill) inRun(dir string, pay func(run string) error) error {
 
 // Paid reports whether the record has a charge or a reservation for the study whose folder is dir.
 func Paid(home, dir string) (bool, error) {
+	_, isPaid, err := Used(home, dir)
+	return isPaid, err
+}
+
+// Used returns the percentage of the budget that the study whose folder is dir has paid so far, and what [Paid] reports.
+func Used(home, dir string) (percent float64, isPaid bool, err error) {
 	hash, err := hashIn(dir)
 	if err != nil || hash == "" {
-		return false, err
+		return 0, false, err
 	}
 	l, err := readLedger(home)
-	return err == nil && len(l.linesOf(hash)) > 0, err
+	if err != nil {
+		return 0, false, err
+	}
+
+	var charges []privacy.Charge
+	for _, e := range l.linesOf(hash) {
+		e.Reserved = 0 // the steps have lines of their own
+		charges = append(charges, costOf(e))
+	}
+	limit, err := Limit(home)
+	if limit > 0 {
+		percent = 100 * max(0, asRho(charges)) / limit
+	}
+	return percent, charges != nil, err
 }
 
 // hashIn returns the hash by which the record names the study whose folder is dir, or "" if it has not come to a charge.

@@ -39,7 +39,7 @@ func TestOnlyOneExampleForEachPatientCountsInTheBudget(t *testing.T) {
 	// The next approver reads of them, too.
 	h.allow(8)
 	for _, next := range []Bill{bill("next"), {Charge: privacy.Charge{Rho: 0.01}}} {
-		if long, short, _ := next.Describe(h.dir); !strings.Contains(long, "slices has") || !strings.Contains(short, "slices has") {
+		if long, short, _ := next.Describe(h.dir, 0); !strings.Contains(long, "slices has") || !strings.Contains(short, "slices has") {
 			t.Errorf("approvers read %q and %q", long, short)
 		}
 	}

@@ -38,7 +38,7 @@ func TestBothKindsOfChargesShareTheBudget(t *testing.T) {
 		charges = append(charges, study(i).Charge)
 	}
 
-	text, _, err := training(t, 0, 3).Describe(home)
+	text, _, err := training(t, 0, 3).Describe(home, 0)
 	if err != nil || !strings.Contains(text, "costs each patient epsilon = 3.00") || !strings.Contains(text, "budget of 8.00") {
 		t.Errorf("%q, %v", text, err)
 	}

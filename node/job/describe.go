@@ -88,7 +88,7 @@ func (j *Job) About() (all []string) {
 
 func (questions) about(j *Job) []string {
 	all := []string{j.aboutPatients()}
-	if texts := j.Nominations(j.Study).Text; texts != "" {
+	if texts := j.Nominations(j.Study).Text(); texts != "" {
 		all = append(all, texts)
 	}
 	if wait, _ := j.Study.WaitFor(); j.Study.Prepares() && !j.began {

@@ -25,7 +25,7 @@ func (p Place) nominationSecret(s *study.Study) ([32]byte, error) {
 
 // Nominations are the texts of this hospital's table that a study will show to all members.
 type Nominations struct {
-	Text string // lists them by variable, for people; empty if there are none
+	List string // by variable, for people; empty if there are none
 	// Digests has a keyed hash of each, by which the record names it. It is nil only for a study of another kind.
 	Digests []string
 
@@ -57,10 +57,18 @@ func (j *Job) Nominations(s *study.Study) (n Nominations) {
 		}
 	}
 	if lists != nil {
-		n.Text = "All members will see that your table has these answers, which the study does not list. Each has passed a noisy " +
-			"threshold, which needs many patients, and no count is sent.\n" + strings.Join(lists, "; ") + "."
+		n.List = strings.Join(lists, "; ") + "."
 	}
 	return n
+}
+
+// Text announces the list to an approver, or is empty.
+func (n Nominations) Text() string {
+	if n.List == "" {
+		return ""
+	}
+	return "All members will see that your table has these answers, which the study does not list. Each has passed a noisy " +
+		"threshold, which needs many patients, and no count is sent.\n" + n.List
 }
 
 // AreWithin reports whether a recorded approval, which may be the zero value, has shown all of the texts. One of release 0.19.0 has no

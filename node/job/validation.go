@@ -17,6 +17,7 @@ import (
 	"consilium/model/outofrange"
 	"consilium/model/table"
 	"consilium/model/validation"
+	"consilium/node/record"
 	"consilium/node/results"
 	"consilium/node/results/resultdir"
 	"consilium/node/study"
@@ -125,7 +126,28 @@ func saveValidation(ctx context.Context, home, folder string, s *study.Study) er
 	if err := panics.Catch(func() error { lines = Validate(ctx, home, s, models); return ctx.Err() }); err != nil || lines == nil {
 		return err
 	}
-	return durable.WriteFile(filepath.Join(folder, validation.File), []byte(strings.Join(lines, "\n")+"\n"), 0o600)
+	return errors.Join(recordValidation(home, folder, s),
+		durable.WriteFile(filepath.Join(folder, validation.File), []byte(strings.Join(lines, "\n")+"\n"), 0o600))
+}
+
+// recordValidation writes to the record that the current table was read for a study, unless its latest such line says so.
+func recordValidation(home, folder string, s *study.Study) error {
+	word := filepath.Base(folder)
+	if s != nil {
+		word = s.RecordedHash().String()
+	}
+
+	t, hasTable := tables.Latest(home)
+	history, err := catalogue.New(home).FindRecorded(word)
+	if history == nil || !hasTable || history.Last(record.Validated).Table == t.Hash {
+		return err
+	}
+	r, err := record.Open(home)
+	if err != nil {
+		return err
+	}
+	e := record.Event{Kind: record.Validated, Study: history.Name, Hash: history.Hash, Table: t.Hash, Rows: tables.CountRows(t)}
+	return errors.Join(r.Append(e), r.Close())
 }
 
 func readModels(folder string) (models []*fitted.Model, err error) {

@@ -72,7 +72,7 @@ func TestTheApprovalOfTheDefaultTrainingIsShort(t *testing.T) {
 	for _, hospitals := range []int{3, 4, 5} {
 		shown, _ := newHouseIn(t, nodetest.Honest(t, hospitals), Settings{}).proposeOnAges(defaultTraining)
 		text := shown.Provenance.Short
-		if n := len(strings.Fields(text)); n > 210-room {
+		if n := len(strings.Fields(text)); n > 215-room {
 			t.Errorf("%d words among %d hospitals:\n%s", n, hospitals, text)
 		}
 

@@ -52,6 +52,9 @@ func TestAnApproverIsToldThatOnlyOneOfTwoStudiesFits(t *testing.T) {
 	same(t, strings.Contains(h.read(second, anna), warning), false)
 	require.NoError(t, os.WriteFile(filepath.Join(h.home, policy.File), []byte("budget.epsilon = 4\n"), 0o600))
 	wantAll(t, h.read(second, anna), warning)
+
+	require.NoError(t, os.WriteFile(filepath.Join(h.home, policy.File), []byte("budget.epsilon = 5\n"), 0o600)) // room for two
+	wantAll(t, h.read(second, anna), "leaving enough for 0 more. Your hospital has also approved first.")
 }
 
 func TestTheBudgetHasTheSamePercentageBeforeAndAfter(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 	"consilium/node/record"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
-	"consilium/node/study/proposal"
 )
 
 // extent is what a hospital knows of a study's totals beyond its own record, which lacks the rounds that it has missed.
@@ -40,7 +39,7 @@ func (p *Server) extentOf(all *catalogue.Catalogue, l service.Listed) (x extent)
 
 	var err error
 	x.attendance, err = attendance.Read(p.hospital.Home, spec)
-	x.hasResult = err == nil && l.State == proposal.Finished && l.Results != "" && !l.Deleted
+	x.hasResult = err == nil && l.HasFinishedHere() && l.Results != "" && !l.Deleted
 	return x
 }
 

@@ -57,7 +57,7 @@ func TestAStoppedStudyListsItsRoundsOnceEach(t *testing.T) {
 	events := append(recordOfChur([]string{"aachen", "bern", "chur"}, 0, 1, 1), record.Event{Kind: record.Ended, Reason: "chur withdrew"})
 	sent := describeSent(record.Register(events, "chur", ""), extent{floor: 3}, "Chur")
 
-	got := fmt.Sprint(recordedStudy{&catalogue.History{Events: events}}.milestones(sent), entries(events))
+	got := fmt.Sprint(recordedStudy{&catalogue.History{Events: events}}.milestones(sent, nil), entries(events))
 	same(t, strings.Contains(got, "did not finish. Chur sent 20 protected numbers in 2 steps."), true)
 	same(t, strings.Contains(got, "without results"), false)
 	same(t, strings.Count(got, "counts once"), 1)

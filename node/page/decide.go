@@ -47,8 +47,9 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 	}
 	before, err := p.service.Look(r.Context(), hash)
 	isConsent := err == nil && before.Held // which is recorded although the study has been approved
+	hadLeft := err == nil && before.Mine == "no"
 	listed, err := p.service.Answer(r.Context(), hash, reply)
-	if late := p.describeLateDecision(r.Context(), hash, reply, listed, err); late != nil && !(isConsent && err == nil) {
+	if late := p.describeLateDecision(r.Context(), reply, hadLeft, listed, err); late != nil && !(isConsent && err == nil) {
 		p.showMessage(w, frame{Status: http.StatusConflict, Title: "Your decision was not recorded.", Who: who},
 			messageView{Lines: late, Href: "/studies/" + hash, Link: "Back to the study"})
 		return nil
@@ -61,13 +62,17 @@ func (p *Server) decide(w http.ResponseWriter, r *http.Request, who visitor) err
 }
 
 // describeLateDecision says what has happened while a form was open, given the outcome of its reply. It returns nil if nothing has.
-func (p *Server) describeLateDecision(ctx context.Context, hash string, reply service.Reply, after *service.Listed, failure error) []string {
+// hadLeft says that this hospital's no was there before the reply.
+func (p *Server) describeLateDecision(ctx context.Context, reply service.Reply, hadLeft bool, after *service.Listed, failure error) []string {
 	if errors.Is(failure, service.ErrUnseenTexts) {
 		return []string{"Your table has new answers, which all members would see.", "Please read them on the study's page, and decide again."}
 	}
 	if failure != nil {
-		if l, err := p.service.Look(ctx, hash); err == nil && l.State.Closed() && (reply.Approve || l.Mine != "no") {
+		switch l, err := p.service.Look(ctx, reply.Hash); {
+		case err == nil && l.State.Closed() && (reply.Approve || hadLeft || l.Mine != "no"):
 			return []string{"The study has ended in the meantime.", l.Now}
+		case err == nil && hadLeft:
+			return []string{l.Now}
 		}
 		return nil
 	}

@@ -158,6 +158,7 @@ func (m *memberView) addHealth(name string, h *health.Report) {
 // consequences says which studies are held up, which continue without the hospitals that are away, and what the reader should do.
 func consequences(all []service.Listed, away []string, now time.Time) (lines []string) {
 	advice := "You do not have to do anything."
+	isAway := func(name string) bool { return slices.Contains(away, name) }
 	for _, l := range all {
 		switch {
 		case l.IsHeldUp(), l.Health.IsFailingHere():
@@ -166,8 +167,8 @@ func consequences(all []service.Listed, away []string, now time.Time) (lines []s
 				lines = append(lines, l.Health.Summary(now))
 			}
 			advice = adviceOn(l.Health)
-		case l.State == proposal.Asked && undecided(l, away) != nil:
-			lines = append(lines, fmt.Sprintf("“%s” waits for the decision of %s.", l.Called(), words.And(undecided(l, away))))
+		case l.State == proposal.Asked && slices.ContainsFunc(words.Names(l.Undecided()), isAway):
+			lines = append(lines, fmt.Sprintf("“%s” %s.", l.Called(), l.Predicate()))
 			advice = "A hospital can decide only while its program runs. If it stays away, write to its technical contact."
 		case l.State == proposal.Asked && away != nil:
 			lines = append(lines, fmt.Sprintf("“%s” still awaits decisions, and will then wait for %s.", l.Called(), words.And(away)))
@@ -191,16 +192,6 @@ func consequences(all []service.Listed, away []string, now time.Time) (lines []s
 		lines = []string{"No study needs them now."}
 	}
 	return append(lines, advice)
-}
-
-// undecided returns those of some hospitals that have not decided on a study.
-func undecided(l service.Listed, among []string) (names []string) {
-	for _, d := range l.Decisions {
-		if name := words.Name(d.Hospital); d.Stage == "" && slices.Contains(among, name) {
-			names = append(names, name)
-		}
-	}
-	return names
 }
 
 // adviceOn says whom to ask about a study that is held up. h may be nil.

@@ -67,12 +67,12 @@ func (p *Server) now(w http.ResponseWriter, r *http.Request, who visitor) error 
 			v.Waiting = append(v.Waiting, p.waiting(f))
 		case l.State == proposal.Running:
 			v.Running = append(v.Running, runningLine{l.Hash, line.Title, p.progress(l, p.training(r.Context(), l))})
-		case l.State == proposal.Finished:
+		case l.HasFinishedHere():
 			if ended := resultdir.ReadAbout(l.Results).Ended; sameMonth(ended, time.Now()) {
 				line.Day = day(ended)
 				v.Finished = append([]studyLine{line}, v.Finished...)
 			}
-		case l.State == proposal.Over && time.Since(l.Proposed) < recent:
+		case l.Ended != nil && time.Since(l.Proposed) < recent:
 			v.Ended = append([]studyLine{line}, v.Ended...)
 		case !l.State.Closed():
 			v.Next = append(v.Next, line)

@@ -45,12 +45,23 @@ async function refreshInTurn() {
   busy = false;
 }
 
+// A browser opens only six connections to one node, so a hidden tab gives up its stream, and catches up when it is shown.
 function listen(since) {
+  if (document.hidden) return document.addEventListener("visibilitychange", () => listen(""), { once: true });
+
   const events = new EventSource("/live?since=" + since);
   let silence, hasAnswered = false;
-  const lose = (isSure) => {
+  const close = () => {
     clearTimeout(silence);
     events.close();
+    document.removeEventListener("visibilitychange", hide);
+  };
+  const hide = () => {
+    close();
+    listen("");
+  };
+  const lose = (isSure) => {
+    close();
     if (isSure) stale.hidden = false;
     setTimeout(listen, isSure ? retryInterval : retryInterval / 4, "");
   };
@@ -60,6 +71,7 @@ function listen(since) {
   };
 
   hear();
+  document.addEventListener("visibilitychange", hide);
   events.onerror = () => lose(!hasAnswered); // a download or a proxy may end the stream of a node that is well
   events.onmessage = ({ data }) => {
     hasAnswered = true;

@@ -20,7 +20,7 @@ func TestOnlyARejectionIsShownAsOne(t *testing.T) {
 		{Kind: record.Answered, Answer: "no", Hospital: "dresden"},
 	}
 
-	got := fmt.Sprint(study.milestones(""))
+	got := fmt.Sprint(study.milestones("", nil))
 	for _, hospital := range []string{"aachen", "bern", "chur", "dresden"} {
 		got += fmt.Sprint(describeOwnDecisions(record.Register(study.Events, hospital, "")))
 	}

@@ -86,15 +86,21 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 	}
 
 	trainings, err := curve.Read(f.Path)
-	if err == nil {
-		v.Training, err = curve.HTML(trainings)
-	}
 	if err != nil {
 		return err
+	}
+	if f.Why != "" {
+		v.Why = "The study did not finish. " + sentence(f.Why)
 	}
 
 	// Of a folder that was copied from another hospital, the page shows only the curves and the files.
 	if facts, err := p.service.Read(r.Context(), id, ""); err == nil {
+		if facts.Ended != nil { // the folder has only what was known when it was written
+			v.Why = sentence(facts.Now)
+			for i := 0; facts.Ended.Without != "" && i < len(trainings); i++ {
+				trainings[i].Caution = ""
+			}
+		}
 		v.Waited = facts.Waited.Sentences()
 		v.About = "/studies/" + id
 		v.Contact = contactOf(facts.Spec, facts.Person, words.Name(facts.AskedBy)).Name
@@ -110,13 +116,11 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 	}
 
 	v.Files = filesOf(f)
-	switch {
-	case f.Why != "" && trainings != nil:
-		v.Why = "The study did not finish. " + sentence(f.Why)
-	case f.Why != "":
-		v.Why = "The study stopped without results: " + sentence(f.Why)
-	case v.Answers == "" && trainings == nil && len(v.Files) > 0:
+	if v.Why == "" && v.Answers == "" && trainings == nil && len(v.Files) > 0 {
 		v.Why = "The results of this study are in the files beside this text."
+	}
+	if v.Training, err = curve.HTML(trainings); err != nil {
+		return err
 	}
 	return p.write(w, "results", frame{Title: f.Called() + ": results", Tab: "studies", Who: who, Kicker: &place{"All studies",
 		"/studies"}}, v)

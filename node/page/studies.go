@@ -8,7 +8,6 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node/service"
 	"consilium/node/study/catalogue"
-	"consilium/node/study/proposal"
 )
 
 // studyLine is a study in a list.
@@ -38,12 +37,10 @@ func linesOf(all []service.Listed) (lines []studyLine) {
 			Href:    "/studies/" + l.Hash,
 			State:   l.Now,
 			Summary: l.PlainSummary,
+			Results: resultsOf(l),
 			Waits:   l.AwaitsDecision(),
 			By:      words.Name(l.AskedBy),
 			Day:     day(l.Proposed),
-		}
-		if l.Results != "" && (l.State == proposal.Finished || l.StoppedAfter > 0) {
-			line.Results = line.Href + "/results"
 		}
 		if names[l.Name] > 1 || titles[l.Called()] > 1 {
 			line.Mark = catalogue.Mark(l.Hash, l.Results)
@@ -51,6 +48,14 @@ func linesOf(all []service.Listed) (lines []studyLine) {
 		lines = append(lines, line)
 	}
 	return lines
+}
+
+// resultsOf returns the address of a study's results or of the model that its stop has left, or "".
+func resultsOf(l service.Listed) string {
+	if l.Results == "" || !l.HasFinishedHere() && l.StoppedAfter == 0 {
+		return ""
+	}
+	return "/studies/" + l.Hash + "/results"
 }
 
 // listFor lists all studies, and asks for no decision of a person who may only read.

@@ -182,9 +182,7 @@ func (p *Server) view(f *service.Shown) studyView {
 	}
 
 	v.Earlier = earlierStudies(f)
-	if f.Results != "" && (f.State == proposal.Finished || f.StoppedAfter > 0) {
-		v.Results = "/studies/" + f.Hash + "/results"
-	}
+	v.Results = resultsOf(f.Listed)
 	return v
 }
 
@@ -196,6 +194,8 @@ var shownApart = []string{
 func factOf(line service.Line) study.Fact {
 	return study.Fact{Name: line.Title, Lines: strings.Split(line.Text, "\n")}
 }
+
+var refusalVerbs = map[record.Act]string{record.ActStopped: "stopped it", record.ActWithdrew: "withdrew", record.ActRejected: "rejected"}
 
 // decisions returns a line for each hospital's decision. A node's own no, which follows from others' decisions, is none. It replaces
 // the hospital's approval among the notices, so the approver's name comes from the record.
@@ -209,20 +209,15 @@ func (p *Server) decisions(f *service.Shown) (all []saidView) {
 
 	for _, d := range f.Decisions {
 		approver, hasApproved := approvers[d.Hospital]
-		hasApproved = hasApproved || d.HasApproved()
 		if d.Follows {
 			d.Person, d.Reason = approver, ""
 		}
 
 		line := saidView{Text: " has not decided yet", Class: "open"}
-		switch isRefusal := d.Stage == proposal.No && !d.Follows; {
-		case isRefusal && d.Hospital == f.AskedBy:
-			line = saidView{Text: " stopped it", Class: "no"}
-		case isRefusal && hasApproved:
-			line = saidView{Text: " withdrew", Class: "no"}
-		case isRefusal:
-			line = saidView{Text: " rejected", Class: "no"}
-		case hasApproved:
+		switch {
+		case d.Stage == proposal.No && !d.Follows:
+			line = saidView{Text: " " + refusalVerbs[d.Act], Class: "no"}
+		case hasApproved || d.HasApproved():
 			line = saidView{Text: " approved"}
 		case d.Follows || f.State.Closed():
 			line.Text = " did not decide"

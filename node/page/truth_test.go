@@ -67,7 +67,10 @@ func TestDecisionsOutlastTheEndOfAStudy(t *testing.T) {
 
 	wantAll(t, h.read(path, anna), "H1 approved: L. Keller", "H2 withdrew: Anna Weber (“No Ethikvotum.”)", "H3 did not decide")
 	wantAll(t, h.send(path, yes, ben), "The study has ended in the meantime.")
-	wantAll(t, h.read("/", anna), "Not finished", "No Ethikvotum.")
+	wantAll(t, h.send(path+"/reject", url.Values{"answer": {"no"}, "reason": {"Again."}}, ben), "Your decision was not recorded.", "H2 withdrew")
+	wantAll(t, h.read("/", anna), "Not finished", "H2 withdrew: “No Ethikvotum.”")
+	same(t, strings.Count(h.read("/record", anna), "Reason: "), 1)
+	wantAll(t, h.read("/record/"+id, anna), "none. The study has not started at this hospital.")
 }
 
 func TestAReaderIsAskedForNoDecision(t *testing.T) {
@@ -118,7 +121,7 @@ func TestAChangedRecordHasAWarningAndNoAssurance(t *testing.T) {
 }
 
 func TestARecordedEndIsNotGivenAsTheTimeOfTheEnd(t *testing.T) {
-	lines := recordedStudy{&catalogue.History{Events: []record.Event{{Kind: record.Ended}}}}.milestones("")
+	lines := recordedStudy{&catalogue.History{Events: []record.Event{{Kind: record.Ended}}}}.milestones("", nil)
 	same(t, lines[0].Text, "This hospital learned that the study had finished.")
 }
 

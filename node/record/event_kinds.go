@@ -23,6 +23,8 @@ const (
 	Adopted  Kind = "adopted"  // a stopped training's model was fetched from Hospital; What has its round, and where the replaced one is kept
 	Restored Kind = "restored" // the home was restored from a backup at Time; the node writes it when it next starts
 	Members  Kind = "members"  // a Roster with Count members has come into force here; What names those that have joined or left
+
+	Validated Kind = "validated" // a helper has read its Table, of so many Rows, to score the study's models
 )
 
 // Charge is the kind of a line of [Cost].
@@ -44,5 +46,5 @@ const TrainingStep = "a step of the model"
 
 var kinds = []Kind{
 	Started, Stopped, Asked, Answered, Lifted, Began, Cost, Round, Ended, Missing, Refused, Evidence, Exported, Removed, Page, Torn,
-	Adopted, Restored, Members, Cohort, Stated,
+	Adopted, Restored, Members, Cohort, Stated, Validated,
 }

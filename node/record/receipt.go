@@ -23,6 +23,7 @@ type studyEvents struct {
 	reveals      []string // hospitals whose own totals the study shows
 	began        Event
 	ended        Event
+	validated    Event
 	sums         traffic // rounds that revealed a sum
 	rest         traffic // rounds that revealed none
 	steps        Steps   // of both kinds
@@ -138,6 +139,8 @@ func (c *studyEvents) add(e Event) {
 		c.answers = append(c.answers, e)
 	case e.Kind == Ended:
 		c.ended = e
+	case e.Kind == Validated:
+		c.validated = e
 	case e.Kind == Round && len(e.Included) > 0:
 		c.sums.add(e)
 		c.isSummed = c.isSummed || slices.Contains(e.Included, c.hospital)
@@ -162,6 +165,9 @@ func (c *studyEvents) text(confirmed map[string]int) string {
 	b.WriteString(c.describeParticipation())
 	b.WriteString(c.describeDecisions())
 	b.WriteString(c.describePatients())
+	if c.validated.Table != "" {
+		b.WriteString(" " + c.validated.Sentence())
+	}
 	if !c.restored.IsZero() {
 		fmt.Fprintf(&b, " The hospital's folder was restored from a backup on %s. So steps of this study may be missing here, "+
 			"and its dates may be too late. Compare the other hospitals' records.", day(c.restored))
@@ -221,6 +227,7 @@ func (c *studyEvents) describeDecisions() string {
 		case !isOwn && (a.Answer == "yes" || a.Follows):
 		case a.Answer == "yes":
 			fmt.Fprintf(&b, " %s approved it on %s%s.", orSomebody(a.Person), day(a.Time), a.reveals(", and that all hospitals see %s"))
+			b.WriteString(a.DescribeNominations())
 		case a.Follows:
 			fmt.Fprintf(&b, " %s's part ended on %s%s.", words.Name(c.hospital), day(a.Time), prefixed(": ", a.Reason))
 		default:

@@ -40,6 +40,9 @@ func (e Event) Sentence() string {
 		return fmt.Sprintf("%s finished.", e.Study)
 	case Adopted:
 		return fmt.Sprintf("This hospital fetched a later model of %s from %s%s.", e.Study, e.who(), prefixed(": ", e.What))
+	case Validated:
+		return fmt.Sprintf("To validate the model of %s, this hospital read its table of %s. No figure has left it.", e.Study,
+			words.Count(e.Rows, "row"))
 	case Restored:
 		return "This hospital's folder was restored from a backup. Any entries written after that backup are lost."
 	case Members:
@@ -78,9 +81,18 @@ func (e Event) answered() string {
 	case e.Answer == "withdraw": // likewise
 		return fmt.Sprintf("%s withdrew the approval of %s%s", e.who(), e.Study, endWithQuote(e.Reason))
 	case e.Answer == "yes":
-		return fmt.Sprintf("%s approved %s%s%s", e.who(), e.Study, e.reveals(", and that all hospitals see %s"), endWithQuote(e.Reason))
+		return fmt.Sprintf("%s approved %s%s%s", e.who(), e.Study, e.reveals(", and that all hospitals see %s"), endWithQuote(e.Reason)) +
+			e.DescribeNominations()
 	}
 	return fmt.Sprintf("%s rejected %s%s", e.who(), e.Study, endWithQuote(e.Reason))
+}
+
+// DescribeNominations returns a sentence, after a space, if an approval lets texts of the table be published. Otherwise it returns "".
+func (e Event) DescribeNominations() string {
+	if len(e.Nominations) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(" The approval lets all members see %s that the study does not list.", words.Count(len(e.Nominations), "answer"))
 }
 
 // reveals inserts the totals that a study shows into a text. It returns "" if there are none.

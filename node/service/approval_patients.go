@@ -12,8 +12,6 @@ import (
 	"consilium/model/outcome"
 	"consilium/model/outofrange"
 	"consilium/model/table"
-	"consilium/node"
-	"consilium/node/budget"
 	"consilium/node/job"
 	"consilium/node/study"
 	"consilium/node/study/proposal"
@@ -23,8 +21,6 @@ import (
 // describePatients reports how many of this hospital's patients a study would use. The counts do not leave the hospital.
 func describePatients(j *job.Job) string {
 	switch {
-	case j.Helps():
-		return "none. This hospital only helps the others to compute."
 	case j.Rows == 0 && j.Work != nil:
 		return "invented patients"
 	case j.Study.ExternalReads().IsFolder():
@@ -130,32 +126,6 @@ func (c *countCache) put(study *proposal.Study, j *job.Job) {
 	c.Lock()
 	defer c.Unlock()
 	c.putLocked(j.Table.Hash, study, j)
-}
-
-// describeNoise reports what a study with differential privacy takes from this hospital's budget, in full and for the first screen.
-func describeNoise(j *job.Job) (long, short string) {
-	if j.Study.Privacy == nil || j.Helps() {
-		return "", ""
-	}
-
-	// A bill would count a study that has been charged among the earlier ones.
-	if paid, _ := budget.Paid(j.Home, node.StudyDir(j.Home, j.Study.Hash())); paid { // the balance reports a damaged record
-		balance, err := budget.ReadBalance(j.Home)
-		if err != nil {
-			return err.Error(), err.Error()
-		}
-		cost := ", and its cost so far is counted"
-		if j.Study.ProtectsExamples() { // the balance says if it is not counted
-			cost = " for each example"
-		}
-		text := fmt.Sprintf("This study has epsilon = %v%s.\n%s", j.Study.Privacy.Epsilon, cost, balance)
-		return text, text
-	}
-	long, short, err := j.Bill().Describe(j.Home)
-	if err != nil {
-		return err.Error(), err.Error()
-	}
-	return long, short
 }
 
 // describeMissingTables warns of other members that have no table and are not listed as helpers, since the study would wait for

@@ -71,7 +71,7 @@ func (s *Service) rememberShown(name, id, text string) error {
 
 // describe fills in the approval text from the study and this hospital's table. why joins all errors that keep the study from
 // running here. It runs outside the main loop, so it reads only the immutable parts of the study.
-func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Shown) {
+func (s *Service) describe(ctx context.Context, j *job.Job, why error, rivals []*study.Study, shown *Shown) {
 	e := shown.Provenance.Entry
 	p := e.Study
 	person := ""
@@ -115,17 +115,17 @@ func (s *Service) describe(ctx context.Context, j *job.Job, why error, shown *Sh
 	folder := folderChoice{j.Place, p.Spec}
 	folder.describe(&shown.Provenance)
 	s.preflights.describe(folder, shown)
-	patients := shown.describeTable(ctx, j)
+	shown.Use = shown.describeUse(ctx, j, rivals)
 	if shown.State != proposal.Running { // its page is read every second, and a model can be large
 		shown.Provenance.Start = describeStart(e)
 	}
 
-	s.writeLines(j, patients, shown)
+	s.writeLines(j, shown)
 }
 
 // writeLines writes the whole approval text and its first screen. What is particular to this study and this hospital comes before what
 // every study of its kind reveals.
-func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
+func (s *Service) writeLines(j *job.Job, shown *Shown) {
 	from := shown.Provenance
 	e := from.Entry
 	m := e.Members()
@@ -152,16 +152,16 @@ func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
 	both("Legal basis", shown.Spec.LegalBasis)
 	both("Documents", documentsText(shown.Documents))
 
-	both("Patients", patients)
+	both("Patients", shown.Use.Patients)
 	either(Line{"Table", joinLines(from.Table, from.Replaced, from.Stale)},
 		Line{"Table", joinLines(tableDetails.ReplaceAllString(from.Table, ""), from.Replaced, from.Stale)})
-	both("New answers", shown.nominations.Text)
+	both("New answers", shown.Use.Texts)
 	both("Your folder", joinLines(from.Folder...))
 	both("Archives", from.Archives)
 	both("Limits", joinLines(j.Limits()...))
 	both("Earlier", joinLines(j.Earlier()...))
 	both("Asked before", joinLines(shown.Repeats...))
-	both("Caution", shown.rivalry)
+	both("Caution", shown.Use.overdraft)
 	both("So far", describeEarlierAggregates(e))
 	both("Reveals", describeConsents(shown.Consents))
 
@@ -179,11 +179,10 @@ func (s *Service) writeLines(j *job.Job, patients string, shown *Shown) {
 	shown.Lines = append(shown.Lines, linesOf(brief.Exact)...)
 
 	both("Stronger", study.SuggestColluders(shown.Spec, e.Roster.Thresholds()))
-	noise, cost := describeNoise(j)
 	if !shown.State.Closed() {
 		both("You state", describeStatement(j))
 	}
-	either(Line{"Noise", noise}, Line{"Privacy budget", cost})
+	either(Line{"Noise", shown.Use.chargeInFull}, Line{"Privacy budget", shown.Use.Charge})
 	either(Line{"Answers", answersText(shown.Decisions)}, Line{"Decisions", describeDecisions(shown.Decisions, shown.Now)})
 
 	isEmpty := func(line Line) bool { return line.Text == "" }

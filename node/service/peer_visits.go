@@ -59,6 +59,9 @@ func (s *Service) view() proposal.Sight {
 		Visits: s.visitsOf,
 
 		Outdated: s.whyOutdated,
+		HadApproved: func(study *proposal.Study, p protocol.Party) bool {
+			return s.facts.approved[approver{study.ID.String(), s.hospital.Name(p)}]
+		},
 	}
 
 	s.visits.observe(sight.Here, s.hospital.Roster.Thresholds().Quorum(), time.Now())

@@ -140,7 +140,7 @@ func (s *Service) decideDraft(d *draft, reply Reply) (*proposal.Study, error) {
 		return study, s.saveDrafts()
 	}
 
-	d.Refused = &Ended{By: s.hospital.Name(s.hospital.Self), Person: reply.Person, Reason: cmp.Or(reply.Reason, "no reason given")}
+	d.Refused = &Ended{By: s.hospital.Name(s.hospital.Self), Act: record.ActRejected, Person: reply.Person, Reason: cmp.Or(reply.Reason, noReason)}
 	return d.study, errors.Join(s.facts.add(record.Event{
 		Kind:     record.Answered,
 		Study:    d.study.Name,

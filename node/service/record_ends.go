@@ -1,7 +1,6 @@
 package service
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 
@@ -138,25 +137,11 @@ func (s *Service) endsUnannounced(e *epoch, p *proposal.Study) bool {
 
 // reasonForRecord returns why a study has ended without results, or "" if it has finished.
 func (s *Service) reasonForRecord(e *catalogue.Entry) string {
-	switch state := e.Study.State(); {
-	case state == proposal.Finished:
+	if e.Study.State() == proposal.Finished {
 		return ""
-	case !state.Closed():
-		return "the members or their key changed before it ended"
 	}
 
-	var reason string
-	switch end := s.describeEnding(e); {
-	case end.By == "":
-		reason = cmp.Or(end.Reason, "too few hospitals take part")
-	case end.By == e.Roster.Name(e.Study.By):
-		reason = "stopped by " + end.By + ", which proposed it"
-	case end.Begun:
-		reason = end.By + " withdrew"
-	default:
-		reason = "rejected by " + end.By
-	}
-
+	reason := s.whyOver(e).cause(func(name string) string { return name })
 	if isStoppedTraining(e.Study, e.Self) {
 		reason += "; any model that it had trained by then is kept"
 	}

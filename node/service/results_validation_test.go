@@ -90,6 +90,9 @@ func TestAHelperValidatesAtHomeEvenIfItOrItsTableComesLate(t *testing.T) {
 				if !strings.Contains(text, figures) || !strings.Contains(text, "epsilon does not cover") {
 					t.Fatalf("want %q and the caution in:\n%s", figures, text)
 				}
+				const use = "this hospital read its table of 197 rows"
+				expectText(t, "the account", f.read(helper, "net").Use.Patients, use)
+				expectText(t, "the receipt", f.receipt(helper, "net"), use)
 				if spent, err := budget.Spent(f.Homes[helper]); spent != 0 || err != nil {
 					t.Errorf("the helper has spent ρ = %v: %v", spent, err)
 				}

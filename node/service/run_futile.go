@@ -98,13 +98,8 @@ func (s *Service) describeFutility(study *proposal.Study) string {
 		words.And(words.Names(leavers)), words.Plural(len(leavers), "takes", "take"))
 }
 
-// describeFutileEnd returns the reason and the way out that a node gave when it left a futile study, or "".
-func describeFutileEnd(decisions []Decision) string {
-	for _, d := range decisions {
-		if d.Follows && proposal.CauseOf(d.Reason) == proposal.ByLeaver {
-			_, why, _ := strings.Cut(d.Reason, proposal.CouldNotCompute)
-			return words.Capital(why) + "."
-		}
-	}
-	return ""
+// describeFutileEnd returns the sentences with the way out, given the reason of a node that has left a futile study.
+func describeFutileEnd(reason string) string {
+	_, why, _ := strings.Cut(reason, proposal.CouldNotCompute)
+	return words.Capital(why) + "."
 }

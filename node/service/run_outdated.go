@@ -40,10 +40,10 @@ func (s *Service) whyOutdated(p *proposal.Study) string {
 	return ""
 }
 
-// describeOutdatedEnd says why the upgrade has ended a study, with the replacement of a method that is gone.
-func describeOutdatedEnd(p *proposal.Study, reason string) string {
-	if err := p.Spec.Retired(); err != nil {
+// withReplacement adds to the reason of a no by the upgrade what replaces a method that is gone.
+func withReplacement(p *proposal.Study, reason string) string {
+	if err := p.Spec.Retired(); err != nil && proposal.CauseOf(reason) == proposal.ByUpgrade {
 		reason += ": " + err.Error()
 	}
-	return (&Ended{Reason: reason}).String()
+	return reason
 }

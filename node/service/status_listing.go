@@ -3,7 +3,6 @@ package service
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"net/http"
 	"time"
 
@@ -11,6 +10,7 @@ import (
 	"consilium/node/driver/attendance"
 	"consilium/node/health"
 	"consilium/node/health/condition"
+	"consilium/node/record"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 	"consilium/protocol"
@@ -36,7 +36,7 @@ type Listed struct {
 	Included    []string           `json:"included"`               // the hospitals in the last aggregate
 	Curve       *Curve             `json:"curve,omitempty"`        // while a network trains here
 	Results     string             `json:"results"`                // folder in the home, empty before there are any
-	Ended       *Ended             `json:"ended,omitempty"`        // why there will be no results
+	Ended       *Ended             `json:"ended,omitempty"`        // why this hospital will have no results
 
 	Consents  []Consent  `json:"consents"`    // what an approval must accept explicitly
 	Decisions []Decision `json:"decisions"`   // of all hospitals, in the order of the roster
@@ -72,35 +72,6 @@ type Listed struct {
 	Namesakes    []catalogue.Namesake `json:"namesakes,omitempty"`     // other studies that the name in the request could mean
 }
 
-// Ended explains why a study has ended without results.
-type Ended struct {
-	By     string `json:"by"`     // the hospital that rejected it, or withdrew; empty: none did
-	Person string `json:"person"` // who decided that
-	Reason string `json:"reason"`
-	Begun  bool   `json:"begun"` // it withdrew after the start
-}
-
-// interruptedReason ends a study that was open when its roster was replaced.
-const interruptedReason = "The members or their key changed before it ended. Propose it again."
-
-func (e *Ended) String() string {
-	text := "Rejected by " + words.Name(e.By)
-	switch {
-	case e.By == "" && e.Reason == "":
-		return "Over: too few hospitals take part."
-	case e.By == "" && e.Reason == interruptedReason:
-		return e.Reason
-	case e.By == "":
-		return "Over: " + e.Reason + "."
-	case e.Begun:
-		text = words.Name(e.By) + " withdrew"
-	}
-	if e.Reason != "" {
-		return fmt.Sprintf("%s: “%s”", text, e.Reason)
-	}
-	return text + "."
-}
-
 // Decision is a hospital's latest statement about a study.
 type Decision struct {
 	Hospital  string         `json:"hospital"`
@@ -111,6 +82,17 @@ type Decision struct {
 	Follows   bool           `json:"follows"`         // for a rejection: the node made it, not a person
 	After     bool           `json:"after,omitempty"` // for a rejection that follows: a person there had approved
 	Connected bool           `json:"connected"`
+	Act       record.Act     `json:"act,omitempty"` // what Stage means; empty while it has not decided
+}
+
+// Undecided returns the hospitals whose decisions are missing.
+func (l Listed) Undecided() (names []string) {
+	for _, d := range l.Decisions {
+		if d.Stage == "" {
+			names = append(names, d.Hospital)
+		}
+	}
+	return names
 }
 
 // HasApproved reports whether a person at the hospital has approved the study, even if the hospital has left it since.
@@ -133,9 +115,17 @@ func (l Listed) Advances() bool {
 	return l.State == proposal.Running && !l.IsHeldUp() && len(l.Health.Absent()) == 0
 }
 
-// Predicate completes a sentence that begins with a running study.
+// HasFinishedHere reports whether the study has finished, and this hospital has its results or will get them.
+func (l Listed) HasFinishedHere() bool { return l.State == proposal.Finished && l.Ended == nil }
+
+// Predicate completes a sentence that begins with a study that is asked or running.
 func (l Listed) Predicate() string {
-	switch {
+	const maxNamed = 3
+	switch undecided := l.Undecided(); {
+	case l.State == proposal.Asked && len(undecided) > maxNamed:
+		return "waits for the decisions of " + words.Count(len(undecided), "hospital")
+	case l.State == proposal.Asked:
+		return "waits for the decision of " + words.And(words.Names(undecided))
 	case l.IsHeldUp():
 		return "is paused"
 	case len(l.Health.Absent()) > 0:
@@ -178,9 +168,6 @@ func (s *Service) list(e *catalogue.Entry) Listed {
 	if mine := study.Said(e.Self); (e.Earlier || mine != nil && mine.Stage == proposal.Ended) && !e.Folder().Partial {
 		l.Results = e.Folder().Path
 	}
-	if l.State == proposal.Over {
-		l.Ended = s.describeEnding(e)
-	}
 
 	var c condition.Condition
 	if !l.State.Closed() {
@@ -190,6 +177,7 @@ func (s *Service) list(e *catalogue.Entry) Listed {
 
 	s.listProgress(e, c, failure, &l)
 	s.listTraining(e, &l)
+	l.Ended = s.endOf(e, l)
 	listDeleted(s.hospital.Home, study, &l)
 	if _, isSaving := s.saving.Load(study.ID); isSaving && l.Arriving() {
 		l.Saving = true
@@ -241,6 +229,7 @@ func (s *Service) listDecisions(e *catalogue.Entry, l *Listed) {
 			d.Begun = said.Begun
 			d.Follows = said.Follows
 			d.After = said.After
+			d.Act = s.actOf(e, party)
 		}
 		l.Decisions = append(l.Decisions, d)
 	}
@@ -324,30 +313,4 @@ func (s *Service) activityOf(study *proposal.Study, l Listed, c condition.Condit
 		return &health.Activity{Code: health.Otherwise}
 	}
 	return &health.Activity{Code: health.InRound, Waiting: s.hospital.Roster.Names(c.Waiting)}
-}
-
-// describeEnding returns why a study has ended without results. It prefers the reason for an abort, then a person's rejection, the first
-// in roster order, and then a node's own withdrawal.
-func (s *Service) describeEnding(e *catalogue.Entry) *Ended {
-	study := e.Study
-	if e.Earlier && !study.State().Closed() {
-		return &Ended{Reason: interruptedReason}
-	}
-	if why := whyAborted(s.hospital.Home, study); why != "" {
-		return &Ended{Reason: why}
-	}
-
-	others := &Ended{} // from a node, such as one that has waited in vain
-	for party := range protocol.Party(len(e.Roster.Members)) {
-		said := study.Said(party + 1)
-		switch {
-		case said == nil || said.Stage != proposal.No:
-		case !said.Follows:
-			return &Ended{e.Roster.Name(party + 1), said.Person, said.Reason, said.Begun}
-		case others.Reason == "", said.FollowsFrom(proposal.ByFailure), said.FollowsFrom(proposal.ByLeaver),
-			said.FollowsFrom(proposal.ByUpgrade): // the others only followed
-			others.Reason = said.Reason
-		}
-	}
-	return others
 }

@@ -138,7 +138,7 @@ func (s *Service) logState(study *proposal.Study) {
 	case proposal.Over:
 		why := whyAborted(s.hospital.Home, study)
 		if why == "" {
-			why = describeEnd(study, s.hospital.Name(study.By), s.describeEnding(s.entryOf(study)))
+			why = s.whyOver(s.entryOf(study)).String()
 		}
 		s.log(study, "stopped without results: "+why)
 	}

@@ -7,6 +7,7 @@ import (
 	"consilium/internal/base/words"
 	"consilium/node/health"
 	"consilium/node/health/condition"
+	"consilium/node/record"
 	"consilium/node/study/catalogue"
 	"consilium/node/study/proposal"
 )
@@ -45,6 +46,31 @@ func addSentence(text, sentence string) string {
 	return strings.TrimSuffix(text, ".") + ". " + sentence
 }
 
+// ownNo completes a sentence on a hospital that has left a study which is still open.
+var ownNo = map[record.Act]string{
+	record.ActFollowed: "no longer takes part.",
+	record.ActStopped:  "has stopped it.",
+	record.ActWithdrew: "has withdrawn.",
+	record.ActRejected: "has rejected it.",
+}
+
+// describeUndecided names the hospitals whose decisions are missing. One that is offline may not even have received the proposal.
+func (l Listed) describeUndecided() string {
+	var offline []string
+	for _, d := range l.Decisions {
+		if d.Stage == "" && !d.Connected {
+			offline = append(offline, words.Name(d.Hospital))
+		}
+	}
+
+	undecided := words.Names(l.Undecided())
+	text := words.And(undecided) + words.Plural(len(undecided), " has", " have") + " not decided yet."
+	if len(offline) > 0 {
+		text += " " + words.And(offline) + words.Plural(len(offline), " is", " are") + " offline."
+	}
+	return text
+}
+
 // describeState words the state of a proposed study.
 func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Condition, failure localFailure) string {
 	self := words.Name(s.hospital.Name(s.hospital.Self))
@@ -55,38 +81,23 @@ func (s *Service) describeState(study *proposal.Study, l Listed, c condition.Con
 		return self + " cannot take part yet: " + c.Health.WithRetry(failure.Err.Error())
 	}
 
-	end, _ := study.End()
 	switch {
+	case l.Ended != nil:
+		return l.Ended.String()
 	case l.State == proposal.Finished:
 		return "Finished."
-	case l.State == proposal.Over && end.Reason != "" && l.StoppedAfter > 0:
-		return fmt.Sprintf("Stopped after round %d: %s", l.StoppedAfter, l.Ended.Reason)
-	case l.State == proposal.Over && end.Reason != "":
-		return "Stopped without results: " + l.Ended.Reason
-	case l.State == proposal.Over && l.Ended.By == "" && proposal.CauseOf(l.Ended.Reason) == proposal.ByUpgrade:
-		return describeOutdatedEnd(study, l.Ended.Reason)
-	case l.State == proposal.Over && l.Ended.By != "":
-		return strings.TrimSpace(describeEnd(study, l.AskedBy, l.Ended) + " " + describeFutileEnd(l.Decisions))
-	case l.State == proposal.Over:
-		return describeEnd(study, l.AskedBy, l.Ended)
 	case study.Said(s.hospital.Self).FollowsFrom(proposal.ByUpgrade): // the others have yet to follow
-		return describeOutdatedEnd(study, study.Said(s.hospital.Self).Reason)
+		return (&Ended{Reason: withReplacement(study, study.Said(s.hospital.Self).Reason)}).String()
 	case s.signer.owesNo(study) && s.signer.awaitsCopies(study):
 		return self + " has said no, and sends nothing. After the restore, it tells the others once enough of them are connected."
 	case s.signer.owesNo(study):
 		return self + " has said no, and sends nothing. It cannot tell the others yet."
 	case l.Mine == "":
 		return "Waits for your decision."
-	case l.Mine == "no" && study.Said(s.hospital.Self).Follows:
-		return self + " no longer takes part."
-	case l.Mine == "no" && study.By == s.hospital.Self:
-		return self + " has stopped it."
-	case l.Mine == "no" && study.Said(s.hospital.Self).Begun:
-		return self + " has withdrawn."
 	case l.Mine == "no":
-		return self + " has rejected it."
+		return self + " " + ownNo[l.Decisions[s.hospital.Self-1].Act]
 	case l.State == proposal.Asked:
-		return strings.TrimSpace(describeUndecided(l.Decisions) + " " + s.peers.describeUpgrades(study))
+		return strings.TrimSpace(l.describeUndecided() + " " + s.peers.describeUpgrades(study))
 		// An upgrade is named as the obstacle only while no study runs here. If this study runs, the book has decided that it can begin
 		// without the incompatible hospitals. If another one runs, this one has to wait for it whatever the versions are.
 	case l.State == proposal.Waiting && s.running == nil && s.peers.describeUpgrades(study) != "":

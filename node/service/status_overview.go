@@ -54,13 +54,13 @@ func (s *Service) publishOverview() {
 		}
 		o.counts[string(state)]++
 
-		o.finished[study.Name] = state == proposal.Finished
+		o.finished[study.Name] = state == proposal.Finished && study.MayRead(s.hospital.Self)
 		o.ended[study.Name] = ""
 		switch {
 		case state == proposal.Over:
-			o.ended[study.Name] = describeEnd(study, s.hospital.Name(study.By), s.describeEnding(s.entryOf(study)))
-		case state == proposal.Finished:
-		case s.signer.owesNo(study), mine != nil && mine.Stage == proposal.No:
+			o.ended[study.Name] = s.whyOver(s.entryOf(study)).String()
+		case o.finished[study.Name]:
+		case state == proposal.Finished, s.signer.owesNo(study), mine != nil && mine.Stage == proposal.No:
 			o.ended[study.Name] = "this hospital has withdrawn from the study"
 		case mine == nil, s.holdOf(study) != nil:
 			o.undecided = append(o.undecided, study.Name)

@@ -98,11 +98,15 @@ func (s *Study) outline(m Members) Brief {
 	}
 
 	// The risks of coalitions share a remedy, whose search is costly.
-	remedy := s.remedyForCoalitions(m)
+	remedy, how := s.remedyForCoalitions(m)
+	last := -1
 	for i, r := range b.Risks {
-		if r.Topic == ofCoalitions {
-			b.Risks[i].Remedy = cmp.Or(r.Remedy, remedy)
+		if r.Topic == ofCoalitions && r.Remedy == "" {
+			b.Risks[i].Remedy, last = remedy, i
 		}
+	}
+	if last >= 0 && how != "" {
+		b.Risks[last].Long += "\n" + how
 	}
 
 	for _, hospital := range s.Reveals {

@@ -101,10 +101,11 @@ func (s *Study) canTrainPrivately(question string) bool {
 	return err == nil
 }
 
-// remedyForCoalitions names the first keys with which it would take more hospitals to harm the reader's.
-func (s *Study) remedyForCoalitions(m Members) string {
+// remedyForCoalitions finds the first keys with which it would take more hospitals to harm the reader's. The remedy is for lay readers,
+// and how is a sentence with those keys, or empty.
+func (s *Study) remedyForCoalitions(m Members) (remedy, how string) {
 	if s.Kind().OnShares() {
-		return needsTrust
+		return needsTrust, ""
 	}
 
 	e := s.exposure(m)
@@ -142,16 +143,16 @@ func (s *Study) remedyForCoalitions(m Members) string {
 			if s.Samples() {
 				needed = harmful + 1
 			}
-			return fmt.Sprintf("%s can raise that from %s to %s (%s).", m.Proposer, words.Number(harmful), words.Number(needed),
-				strings.Join(keys, ", "))
+			remedy = fmt.Sprintf("%s can raise that from %s to %s", m.Proposer, words.Number(harmful), words.Number(needed))
+			return remedy + ".", remedy + " (" + strings.Join(keys, ", ") + ")."
 		}
 	}
 
 	switch {
 	case harmful >= s.WithPatients(m.Thresholds.Parties)-1: // all others can subtract their own numbers from any total
-		return "No setting prevents that."
+		return "No setting prevents that.", ""
 	case harmful == e.Threshold && s.Scheme == protocol.SchemePaillier:
-		return "Under Paillier, no setting prevents that."
+		return "Under Paillier, no setting prevents that.", ""
 	}
-	return needsTrust
+	return needsTrust, ""
 }

@@ -84,7 +84,7 @@ func TestEveryStudyHasAtMostThreeRisksWhoseRemediesWork(t *testing.T) {
 
 var (
 	raising = regexp.MustCompile(`H1 can raise that from \w+ to (\w+) \((.*?)\)\.`)
-	waiting = regexp.MustCompile(`wait for all \((.*?)\)\.`)
+	waiting = regexp.MustCompile(`wait for all hospitals \((.*?)\),`)
 	remedy  = regexp.MustCompile(`H1 can |[Nn]o setting|Approve only|can withhold|Only differential|data team|must not side`)
 )
 
@@ -106,6 +106,14 @@ func checkRisks(t *testing.T, s *Study, m Members, text string) {
 		}
 	}
 
+	if risks := fmt.Sprint(b.Risks); strings.Contains(risks, "smallest_set") || strings.Contains(risks, "colluders") {
+		t.Errorf("the first screen has a key of the study file: %q", b.Risks)
+	}
+	whole := strings.Join(s.Brief(m).Possible(), " ")
+	if strings.Contains(shown, "can raise that") != raising.MatchString(whole) {
+		t.Errorf("the whole text lacks the keys of a remedy: %s", whole)
+	}
+
 	// Each remedy is written into the study, as its proposer would.
 	with := func(keys string) *Study {
 		if strings.Contains(keys, "quorum") {
@@ -117,10 +125,10 @@ func checkRisks(t *testing.T, s *Study, m Members, text string) {
 		}
 		return mended
 	}
-	if keys := waiting.FindStringSubmatch(shown); keys != nil && with(keys[1]).absenceRisks(m) != nil {
+	if keys := waiting.FindStringSubmatch(whole); keys != nil && with(keys[1]).absenceRisks(m) != nil {
 		t.Errorf("an absence is a risk in spite of %s", keys[1])
 	}
-	if claim := raising.FindStringSubmatch(shown); claim != nil {
+	if claim := raising.FindStringSubmatch(whole); claim != nil {
 		mended := with(claim[2])
 		needed := mended.exposure(m).smallestCoalition()
 		if s.Samples() {
@@ -135,13 +143,13 @@ func checkRisks(t *testing.T, s *Study, m Members, text string) {
 func TestARiskHasTheRemedyThatSuitsItsStudy(t *testing.T) {
 	const byNoise, notAsItStands = "Chur can prevent that by differential privacy", "cannot have it as it stands"
 	for text, want := range map[string][]string{
-		"scheme = 'paillier'\n" + approvable["generated"]: {byNoise, "(smallest_set = 4)", "Under Paillier, no setting"},
-		"scheme = 'masked'\n" + approvable["generated"]:   {byNoise, "(smallest_set = 4)", "from two to three (smallest_set = 4)"},
+		"scheme = 'paillier'\n" + approvable["generated"]: {byNoise, "wait for all.", "Under Paillier, no setting"},
+		"scheme = 'masked'\n" + approvable["generated"]:   {byNoise, "wait for all.", "from two to three."},
 		"smallest_set = 4\n" + approvable["generated"]:    {byNoise, "do not have.\nNo setting"},
 		"helpers = ['h1']\n" + approvable["generated"]:    {byNoise, "No setting"},
 		approvable["program"]:                             {byNoise, "misses a round", "from two to three"},
 		approvable["no table"]:                            {notAsItStands, "misses a round", "from two to three"},
-		approvable["adaptive"]:                            {"weaken the noise.\nChur can raise that from two to three (smallest_set = 4, colluders = 2)"},
+		approvable["adaptive"]:                            {"weaken the noise.\nChur can raise that from two to three."},
 		approvable["noisy"]:                               {"No setting"},
 		approvable["question"]:                            {"several studies", "No setting"},
 	} {
@@ -167,6 +175,7 @@ func TestWhatIsSpecialToAStudyStaysInItsSynopsis(t *testing.T) {
 		{approvable["generated"], "Chur", leftOutRisk, false},
 		{approvable["adaptive"], "Chur", "differential privacy, epsilon = 3)", true},
 		{approvable["adaptive"], "Chur", "is protected less (epsilon = 6.6)", true},
+		{approvable["adaptive"], "Chur", "more than 63 of 100 cases", true},
 		{approvable["adaptive"], "Chur", "does not cover the dictionary", true},
 		{approvable["adaptive"], "Chur", "does not hide", false},
 		{approvable["adaptive"] + "delta = 1e-4\n", "Chur", "delta = 0.0001", true},

@@ -8,6 +8,7 @@ import (
 	"consilium/model/formula"
 	"consilium/model/nnetcall"
 	"consilium/model/plain"
+	"consilium/model/privacy"
 	"consilium/model/table"
 	"consilium/protocol"
 )
@@ -123,7 +124,12 @@ func (s *Study) describeProtection(m Members, b Brief) []string {
 		if p.Delta != 0 && p.Delta != DefaultDelta {
 			guarantee += fmt.Sprint(", delta = ", p.Delta)
 		}
-		lines = append(lines, "Noise limits what they reveal about one "+s.unit()+" (differential privacy, "+guarantee+").")
+		meaning := fmt.Sprintf("Noise limits what they reveal about one %s (differential privacy, %s).", s.unit(), guarantee)
+		if c := s.Charge(); c.Steps == 0 && c.Rho > 0 && !s.ProtectsExamples() { // sampled steps have no such bound
+			meaning = fmt.Sprintf("With noise (differential privacy, %s), nobody can tell who took part in more than %.0f of 100 cases. "+
+				"Guessing gets 50.", guarantee, privacy.Recognised(c.Rho))
+		}
+		lines = append(lines, meaning)
 	}
 	return lines
 }

@@ -1,6 +1,7 @@
 package study
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -62,9 +63,13 @@ func (s *Study) Propose(id protocol.Hash) error {
 		return fmt.Errorf("name %q: the name of a proposed study must consist of up to 40 lower-case letters, digits and '-', such "+
 			"as readmission-30d", s.Name)
 	}
+	s.id = id
 	s.hash = protocol.Digest("consilium/proposed study/1", id[:], s.hash[:])
 	return nil
 }
+
+// RecordedHash returns the hash by which the record knows the study: the ID of its proposal, or its own if it is run by hand.
+func (s *Study) RecordedHash() protocol.Hash { return cmp.Or(s.id, s.hash) }
 
 // checkProposal checks the keys for people who decide.
 func (s *Study) checkProposal() error {

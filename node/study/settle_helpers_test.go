@@ -70,7 +70,7 @@ func TestBriefOfHelpers(t *testing.T) {
 			"Uni helps to compute without patients, and sees the results, too.",
 			"If Aachen and Uni combine their secret shares, they can work out Bern's totals.",
 			"If Aachen cheats in its own numbers, it can learn something about single patients of Bern."},
-		"Uni": {"Nothing about patients. Uni only helps to compute", "over the patients of Aachen and Bern together",
+		"Uni": {"No data of patients leave Uni. It only helps to compute", "over the patients of Aachen and Bern together",
 			"it must not side with any"},
 	} {
 		m := Members{Self: self, Others: []string{"Aachen"}, Thresholds: protocol.Thresholds{Parties: 3}}

@@ -50,11 +50,11 @@ func Find(home, hash string) (t Table, found bool) {
 
 // Describe identifies a version, as in "export.csv, imported on 3 March 2026, 160 rows (3fa9c1d27b40)".
 func Describe(t Table) string {
-	return fmt.Sprintf("%s, imported on %s, %s (%.12s)", t.File, t.Cut.Date.Format("2 January 2006"), words.Count(countRows(t), "row"), t.Hash)
+	return fmt.Sprintf("%s, imported on %s, %s (%.12s)", t.File, t.Cut.Date.Format("2 January 2006"), words.Count(CountRows(t), "row"), t.Hash)
 }
 
-// countRows returns the rows of a snapshot, or 0 if it cannot be read.
-func countRows(t Table) int {
+// CountRows returns the rows of a snapshot, or 0 if it cannot be read.
+func CountRows(t Table) int {
 	if t.Cut.Rows > 0 { // releases up to 0.10.0 did not note them
 		return t.Cut.Rows
 	}
@@ -76,7 +76,7 @@ func CountPatients(ctx context.Context, t Table) int {
 	if report, err := Check(ctx, t, &table.Dictionary{}); err == nil && report.Account != nil && report.Account.Patients > 0 {
 		return report.Account.Patients
 	}
-	return countRows(t)
+	return CountRows(t)
 }
 
 // Check reads a snapshot by a dictionary, and reports how well it fits.

@@ -29,6 +29,8 @@ function patch(node, model) {
 
 async function follow() {
   for (let since = document.getElementById("page").dataset.version; ; ) {
+    // A browser opens only six connections to one server, so a hidden tab must not keep one waiting.
+    while (document.hidden) await new Promise((wake) => document.addEventListener("visibilitychange", wake, { once: true }));
     pending = new AbortController();
     const { signal } = pending;
     try {
@@ -71,5 +73,6 @@ document.addEventListener("click", (event) => {
   if (control.dataset.order) order(control);
   else select(control.dataset.select ?? control.getAttribute("href"));
 });
+document.addEventListener("visibilitychange", () => pending.abort());
 
 follow();

@@ -27,6 +27,7 @@ type overview struct {
 	study    *service.Listed // nil without studies
 	training *curve.Report   // its Own has each hospital alone; nil before the first round, and while nobody watches
 	result   *result         // nil until a node holds the results
+	earlier  *result         // of the latest finished study, while another matters now
 }
 
 // isPast reports whether the study of that name is known to have ended, or another one matters now.
@@ -78,6 +79,10 @@ func (p *poller) poll(running context.Context) (o overview, err error) {
 	}
 	o.study = new(slices.MaxFunc(all, byRelevance))
 	o.result = p.resultOf(running, member, o.study)
+	finished := slices.DeleteFunc(all, func(l service.Listed) bool { return !l.HasFinishedHere() })
+	if !o.study.HasFinishedHere() && len(finished) > 0 {
+		o.earlier = p.resultOf(running, member, new(slices.MaxFunc(finished, byRelevance)))
+	}
 	if !o.study.Trains || !p.isWatched() {
 		return o, nil
 	}
@@ -102,7 +107,7 @@ func (p *poller) resultOf(ctx context.Context, member *standing.Resident, study 
 	if r := p.result.Load(); r != nil && r.study == study.Hash {
 		return r
 	}
-	if !isIdle || study.State != proposal.Finished || study.Results == "" {
+	if !isIdle || !study.HasFinishedHere() || study.Results == "" {
 		return nil
 	}
 
@@ -160,6 +165,8 @@ func (s *state) setOverview(o overview) {
 		now := o.study
 		if o.result != nil && o.result != s.printed { // a study that is refused can end before any poll has seen it run
 			s.announce(now.Name, o.result)
+		} else if s.printed == nil { // the testnet was resumed
+			s.printed = o.earlier
 		}
 		s.overview = o
 		if before == nil || now == nil || before.Hash != now.Hash {

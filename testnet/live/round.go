@@ -135,7 +135,7 @@ func (r *round) isRepeated() bool { return r.lacksSum() && !trainer.SumsMetrics(
 
 // describeFailure completes a sentence that begins with a round without a sum.
 func (r *round) describeFailure() string {
-	text := "has no sum: " + r.report.Unopened + "."
+	text := fmt.Sprintf("has no sum, because the updates of fewer than %d hospitals arrived.", r.Updates)
 	if r.IsNoisy {
 		text += fmt.Sprintf(" Its noise was shared among %d hospitals, so a sum of fewer would have too little.", r.Updates)
 	}

@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"consilium/internal/test/require"
 	"consilium/node/health"
@@ -71,4 +72,20 @@ func TestAnArmedFaultShowsInItsRow(t *testing.T) {
 	if page := s.render(t, ""); strings.Contains(page, lowerFirst(inAgreedSet)) {
 		t.Error("a fault can be armed after the end")
 	}
+}
+
+func TestAnEventIsSavedAtOnce(t *testing.T) {
+	f, _, err := standing.Playground{Dir: t.TempDir()}.Found(t.Context(), "hospital-node")
+	require.NoError(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		s := &server{federation: f, console: standing.ConsoleOf(f), state: newScript("north", "south", "east", "west").state}
+		go s.keepSaved(t.Context())
+		synctest.Wait()
+		s.state.observe(standing.Event{Hospital: "west", State: "kill"})
+		synctest.Wait()
+
+		text, err := os.ReadFile(filepath.Join(f.Dir, savedFile))
+		require.NoError(t, err)
+		expectAll(t, string(text), "West was killed")
+	})
 }

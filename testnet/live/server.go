@@ -19,7 +19,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"consilium/internal/base/clock"
 	"consilium/internal/base/htmlpage"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/standing"
@@ -99,13 +98,16 @@ func Serve(f *standing.Federation, tell func(sentence string)) (url string, stop
 	}, nil
 }
 
-// saveInterval bounds what the page forgets if the testnet is killed.
+// saveInterval bounds the posts that the page forgets if the testnet is killed. An entry of the log is saved at once.
 const saveInterval = 10 * time.Second
 
 func (s *server) keepSaved(ctx context.Context) {
-	for version := 0; ; {
-		if !clock.Sleep(ctx, saveInterval) {
+	for version := -1; ; {
+		select {
+		case <-ctx.Done():
 			return
+		case <-s.state.noted:
+		case <-time.After(saveInterval):
 		}
 		if now := s.controls().version; now != version {
 			version = now

@@ -9,6 +9,7 @@ import (
 
 	"consilium/internal/base/words"
 	"consilium/node/health"
+	"consilium/node/study/proposal"
 	"consilium/protocol"
 	"consilium/protocol/protocoltest"
 	"consilium/testnet/rig"
@@ -24,6 +25,7 @@ const (
 // state is everything that has been observed of a federation.
 type state struct {
 	tell    func(sentence string) // gets each entry of the log, under the lock
+	noted   chan struct{}         // is signalled after each entry
 	testKey bool                  // the roster's Paillier key protects nothing
 
 	mu        sync.Mutex
@@ -84,7 +86,7 @@ const (
 )
 
 func newState(names []string, testKey bool, tell func(string)) *state {
-	s := &state{tell: tell, testKey: testKey, changed: make(chan struct{})}
+	s := &state{tell: tell, testKey: testKey, changed: make(chan struct{}), noted: make(chan struct{}, 1)}
 	for i, name := range names {
 		s.hospitals = append(s.hospitals, &hospital{party: protocol.Party(i + 1), key: name, name: words.Name(name), state: standing.Stopped})
 	}
@@ -105,6 +107,10 @@ func (s *state) note(tone, format string, args ...any) {
 	e := entry{time.Now(), tone, words.Printable(fmt.Sprintf(format, args...))}
 	s.log = append(s.log[max(0, len(s.log)+1-maxEntries):], e)
 	s.tell(e.Text)
+	select {
+	case s.noted <- struct{}{}:
+	default:
+	}
 }
 
 // find returns the hospital with that name in the roster, or nil.
@@ -263,6 +269,12 @@ func (s *state) addPost(r *round, from protocol.Party, p rig.Post) {
 
 // hasEnded reports whether the study that matters now has ended.
 func (s *state) hasEnded() bool { return s.overview.study != nil && s.overview.study.State.Closed() }
+
+// awaitsAnother reports whether a study has yet to start, so that the rounds are those of an earlier one.
+func (s *state) awaitsAnother() bool {
+	next := s.overview.study
+	return next != nil && (next.State == proposal.Asked || next.State == proposal.Waiting && next.Name != s.study.Name)
+}
 
 // begin adds a round that no node has begun before.
 func (s *state) begin(study rig.Study, number uint64, start rig.RoundStart) {

@@ -216,7 +216,8 @@ func TestARoundWithoutASumSaysWhyItIsRepeated(t *testing.T) {
 	s.report(rig.Observation{Round: 6, Finished: &rounds.RoundReport{Unopened: "fewer than 4 hospitals dealt"}}, three...)
 
 	page := s.render(t, "")
-	expectAll(t, page, "<small>no sum</small>", "noise was shared among 4 hospitals", "It is repeated.")
+	expectAll(t, page, "<small>no sum</small>", "the updates of fewer than 4 hospitals arrived", "noise was shared among 4 hospitals",
+		"It is repeated.", "</b> 4 expected")
 	if strings.Contains(page, "<small>has the sum") {
 		t.Error("a hospital has the sum of a round without one")
 	}
@@ -258,4 +259,23 @@ func TestAResultAndItsTableOutlastTheNextProposal(t *testing.T) {
 	if strings.Contains(page, "catching up") {
 		t.Error("an idle hospital is catching up")
 	}
+}
+
+func TestAResumedPageHasTheEarlierResultAndNotItsRound(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.begin(3, all...)
+	next := &service.Listed{Name: "lung", State: proposal.Asked, Decisions: []service.Decision{{Hospital: "west"}}}
+	s.setOverview(overview{study: next, earlier: &result{Name: "heart", Text: "An AUC of 0.9.\n  age   0.5\n"}})
+
+	page := s.render(t, "")
+	expectAll(t, page, "waits for the decision of West.", "approve the study there", "An AUC of 0.9.", `<span class="row">  age   0.5`)
+	if strings.Contains(page, "<h2>Round 1") {
+		t.Error("the earlier study's round stands under the name of the next")
+	}
+}
+
+func TestABadLineIsExplained(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.setState(4, "corrupt")
+	expectAll(t, s.render(t, ""), "West now sends damaged posts. The others fetch intact copies")
 }

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"consilium/internal/base/htmlpage"
 	"consilium/internal/base/words"
@@ -80,6 +81,20 @@ type view struct {
 	Log         []entry
 }
 
+// textLine is a line of a text that was written for a terminal, with its end.
+type textLine struct {
+	Text  string
+	IsRow bool // of a table, which must not wrap
+}
+
+// ResultLines returns the text of the result.
+func (v view) ResultLines() (lines []textLine) {
+	for line := range strings.Lines(v.Result.Text) {
+		lines = append(lines, textLine{line, strings.Contains(strings.TrimSpace(line), "  ")})
+	}
+	return lines
+}
+
 // choice is a button, a link or an option.
 type choice struct {
 	Value, Label, Help string
@@ -119,7 +134,7 @@ func (s *state) view(chosen selection, c controls) (view, error) {
 		v.Paces = append(v.Paces, choice{Value: string(pace), Label: paceLabels[pace], Chosen: pace == c.pace})
 	}
 
-	if r := s.shownRound(chosen); r != nil {
+	if r := s.shownRound(chosen); r != nil && !s.awaitsAnother() {
 		p := s.shownPost(chosen, r, selected)
 		v.Round = s.roundView(r, chosen, selected, p, c)
 		v.Post = s.postView(p, chosen)
@@ -153,8 +168,8 @@ func (s *state) headline() (text, tone string) {
 		return "The study " + predicate, tone
 	case study.State == proposal.Finished:
 		return "The study has ended.", plain
-	case study.State == proposal.Asked && s.undecided().Len() > 0:
-		return "The study waits for the approval of " + s.few(s.undecided()) + ".", plain
+	case study.State == proposal.Asked && study.Undecided() != nil:
+		return "The study " + study.Predicate() + ".", plain
 	case study.State != proposal.Running:
 		return study.Now, plain
 	}
@@ -185,20 +200,11 @@ func (s *state) few(set protocol.Set) string {
 	return s.names(set)
 }
 
-func (s *state) undecided() (set protocol.Set) {
-	for _, h := range s.hospitals {
-		if s.overview.study.Answers[h.key] == nil {
-			set.Add(h.party)
-		}
-	}
-	return set
-}
-
 // facts name the study and its scheme.
 func (s *state) facts() (facts []string) {
 	if study := s.overview.study; study != nil {
 		facts = append(facts, "Study "+study.Called())
-		if r := s.latest(); r != nil && s.study.Name == study.Name {
+		if r := s.latest(); r != nil && s.study.Name == study.Name && !s.awaitsAnother() {
 			facts = append(facts, schemeNames[r.method()])
 		}
 	}

@@ -28,7 +28,8 @@ type columnView struct {
 	Head, Means, Phase string
 	IsMain, IsNext     bool // IsNext: the nodes wait for a step before it
 	Count              int
-	Needed             int // 0 where the page does not say
+	Needed             int  // 0 where the page does not say
+	IsPlanned          bool // with fewer than Needed the round is repeated, and the study does not pause
 }
 
 type rowView struct {
@@ -136,7 +137,7 @@ func (s *state) roundView(r *round, chosen selection, selected *hospital, shown 
 		if column.phase == protocol.Open {
 			head.Needed = r.Openings
 		} else if column.isMain {
-			head.Needed = r.Updates
+			head.Needed, head.IsPlanned = r.Updates, r.IsNoisy
 		}
 		v.Columns = append(v.Columns, head)
 	}

@@ -16,6 +16,9 @@ type faultWords struct {
 	help  string // what the button does
 }
 
+// repaired explains why a hospital with a bad line stays in the sums.
+const repaired = ". The others fetch intact copies from it directly, so it stays in the sums, but rounds take longer"
+
 var faults = map[string]faultWords{
 	standing.Stopped:        {label: "stopped", began: "has stopped"},
 	protocoltest.Kill:       {"killed", "was killed", "End its process with SIGKILL"},
@@ -23,8 +26,8 @@ var faults = map[string]faultWords{
 	protocoltest.Disconnect: {"disconnected", "was disconnected", "Let it run without a network"},
 	protocoltest.Partition:  {"partitioned", "was cut off by a partition", "Cut it and its neighbours off from the other half"},
 	protocoltest.Slow:       {"slow line", "now delays every post", "Delay each of its posts by a third of a second"},
-	protocoltest.Lossy:      {"lossy line", "now loses half of its posts", "Lose half of its posts"},
-	protocoltest.Corrupt:    {"corrupt line", "now sends damaged posts", "Flip a bit in each of its posts"},
+	protocoltest.Lossy:      {"lossy line", "now loses half of its posts" + repaired, "Lose half of its posts"},
+	protocoltest.Corrupt:    {"corrupt line", "now sends damaged posts" + repaired, "Flip a bit in each of its posts"},
 	protocoltest.Duplicate:  {"repeats posts", "now sends each post three times", "Send each of its posts three times"},
 }
 

@@ -215,3 +215,32 @@ func lookAt(t *testing.T, browser context.Context, name string, width, height in
 		}
 	}
 }
+
+// TestASeventhTabLoads opens more tabs than a browser has connections to one node, and returns to the first.
+func TestASeventhTabLoads(t *testing.T) {
+	t.Parallel()
+	f := up(t)
+	anna := open(t)
+	east := f.enter(anna, "east", "Anna Weber")
+
+	// Without a window every tab counts as shown, so the test says which are not.
+	show := func(isShown bool) step {
+		return script(fmt.Sprintf(`Object.defineProperty(document, "hidden", { value: %v, configurable: true });
+			document.dispatchEvent(new Event("visibilitychange"))`, !isShown))
+	}
+	for address, text := range map[string]string{east + "/": "One study waits", f.printed(`http://\S+`): "libp2p connections"} {
+		for range 8 {
+			tab, closeTab := chromedp.NewContext(anna)
+			t.Cleanup(closeTab)
+			if err := chromedp.Do(tab); err != nil {
+				t.Fatal(err)
+			}
+			do(t, tab, "opens another tab", chromedp.Navigate(address), says(text), show(false))
+		}
+	}
+
+	do(t, anna, "leaves the first tab", show(false))
+	f.must("study", "show", "pilot", "--home", f.home("east"))
+	f.must("study", "approve", "pilot", "--home", f.home("east"))
+	do(t, anna, "returns to it", show(true), says("Nothing waits for you."))
+}

@@ -182,6 +182,13 @@ func TestDropoutsOnTheTestnetsPage(t *testing.T) {
 			if scheme == "paillier" {
 				p.do("names the key", says("Test key: it protects nothing"))
 				p.look("paused")
+				p.do("has room for the longest state", holds(`[...document.querySelectorAll(".round tbody small")].every((e) => {
+					const text = e.textContent;
+					e.textContent = "repeats posts";
+					const fits = e.scrollWidth <= e.clientWidth;
+					e.textContent = text;
+					return fits;
+				})`, ""))
 				p.do("moves nothing for those who ask", prefer("prefers-reduced-motion", "reduce"),
 					holds(`getComputedStyle(document.querySelector(".posts line")).animationName === "none"`, ""))
 			}
@@ -200,7 +207,7 @@ func TestDropoutsOnTheTestnetsPage(t *testing.T) {
 func TestTestnetsPageByKeyboard(t *testing.T) {
 	t.Parallel()
 	p := livePage{up(t), open(t)}
-	p.do("opens the page", chromedp.Navigate(p.printed(`http://\S+`)), says("waits for the approval of East and West"), says("6 libp2p connections"))
+	p.do("opens the page", chromedp.Navigate(p.printed(`http://\S+`)), says("waits for the decision of East and West"), says("6 libp2p connections"))
 	p.look("waiting")
 	p.do("disconnects West", tabTo("Disconnect"), chromedp.KeyEvent(kb.Enter), says("West was disconnected."), says("3 libp2p connections"))
 	p.do("heals it", tabTo("Heal West"), chromedp.KeyEvent(" "), says("6 libp2p connections"))
@@ -252,4 +259,6 @@ func TestAStoppedTestnetResumes(t *testing.T) {
 	p.do("finds its rounds, and the table", holds(has(".round[data-round]"), ""), holds(has(".compared tbody tr:nth-child(7)"), ""),
 		holds("!"+textIncludes("online again"), ""))
 	look(t, p.browser, "testnet-result", "")
+	p.do("reads all of it on a small laptop", chromedp.EmulateViewport(1366, 657),
+		holds(`[...document.querySelectorAll(".result pre, .result .tip")].every((e) => e.clientHeight > 0 && e.scrollHeight <= e.clientHeight + 1)`, ""))
 }

@@ -64,4 +64,4 @@ func (e *Entry) HasStudyFile(written []byte) bool {
 }
 
 // SpendsAgain ends the lines of an approval text on the studies that a private one repeats. The proposer's command warns if it finds it.
-const SpendsAgain = "Asking again draws new noise, and uses the budget again."
+const SpendsAgain = "Asking again draws new noise, and each hospital with patients pays for it again."

@@ -141,6 +141,9 @@ type Sight struct {
 	// Outdated returns why this release does not go on with a study of an earlier one, or "". It may be nil.
 	Outdated func(*Study) string
 
+	// HadApproved reports whether a hospital had approved a study before its no, which has replaced that notice. It may be nil.
+	HadApproved func(*Study, protocol.Party) bool
+
 	// Visits returns the hospitals that have been connected at some time since a study has had its approvals, and those that have been
 	// away for as long as the study waits. If it is nil, no study starts in turns.
 	Visits func(*Study) (seen, overdue protocol.Set)
@@ -253,7 +256,7 @@ func (s *Study) refusal(sight Sight) string {
 		return s.timeoutReason()
 	case len(deciders) == 0:
 		return "too few hospitals take part"
-	case s.Said(deciders[0]).Begun:
+	case s.Said(deciders[0]).Begun, sight.HadApproved != nil && sight.HadApproved(s, deciders[0]):
 		return sight.Name(deciders[0]) + " withdrew"
 	}
 	return "rejected by " + sight.Name(deciders[0])

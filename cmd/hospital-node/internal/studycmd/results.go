@@ -198,9 +198,9 @@ func unfinishedError(study *service.Listed) error {
 	switch {
 	case study.Unwritten:
 		return errors.New(study.Now)
-	case study.State == proposal.Finished:
+	case study.HasFinishedHere():
 		return nil
-	case study.State != proposal.Over:
+	case !study.State.Closed():
 		return cli.WithKind(fmt.Errorf("%s has no results yet. %s", study.Name, study.Now), cli.KindUnfinished)
 	case study.Ended != nil && study.Ended.By != "":
 		return cli.WithKind(fmt.Errorf("%s\nThat is final. To try again, settle the reason and make a new proposal", study.Now), cli.KindRefused)
