@@ -97,8 +97,10 @@ func (p *Server) results(w http.ResponseWriter, r *http.Request, who visitor) er
 	if facts, err := p.service.Read(r.Context(), id, ""); err == nil {
 		if facts.Ended != nil { // the folder has only what was known when it was written
 			v.Why = sentence(facts.Now)
-			for i := 0; facts.Ended.Without != "" && i < len(trainings); i++ {
-				trainings[i].Caution = ""
+			for i := range trainings {
+				if facts.Ended.Without != "" { // no doubt remains about a later model
+					trainings[i].Caution = ""
+				}
 			}
 		}
 		v.Waited = facts.Waited.Sentences()

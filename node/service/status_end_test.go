@@ -37,6 +37,9 @@ func TestAWithdrawnHospitalDoesNotListItsModelAsFinished(t *testing.T) {
 		if l.HasFinishedHere() || l.Ended.By != "h4" || l.Ended.Act != record.ActWithdrew || strings.Contains(l.Summary, "AUC") {
 			t.Errorf("want a withdrawal and no figures, got %+v and %q", l.Ended, l.Summary)
 		}
+		if reports, err := f.services[3].Training(t.Context(), endingName, 0); err != nil || strings.Contains(reports[0].Caution, "yet to confirm") {
+			t.Errorf("its report awaits the others: %+v, %v", reports, err)
+		}
 		if _, err := f.services[3].Results(t.Context(), endingName, ResultsView{}); err == nil || !strings.Contains(err.Error(), l.Now) {
 			t.Errorf("its results give %v, want %q", err, l.Now)
 		}

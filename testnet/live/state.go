@@ -169,7 +169,11 @@ func (s *state) setState(h *hospital, state string) {
 	case state != standing.Running:
 		s.noteFault(h)
 	case before == standing.Stopped || before == protocoltest.Kill:
-		s.note(good, "%s has restarted from its disk.", h.name)
+		text := h.name + " has restarted from its disk."
+		if away := s.away(); away.Len() > 0 && !s.overview.isPast(s.study.Name) && s.rounds != nil { // see startGrace in package driver
+			text += fmt.Sprintf(" It waits ten seconds for %s, which may be restarting too.", s.names(away))
+		}
+		s.note(good, "%s", text)
 	default:
 		s.note(good, "%s is healed.", h.name)
 	}

@@ -268,7 +268,7 @@ func TestAResumedPageHasTheEarlierResultAndNotItsRound(t *testing.T) {
 	s.setOverview(overview{study: next, earlier: &result{Name: "heart", Text: "An AUC of 0.9.\n  age   0.5\n"}})
 
 	page := s.render(t, "")
-	expectAll(t, page, "waits for the decision of West.", "approve the study there", "An AUC of 0.9.", `<span class="row">  age   0.5`)
+	expectAll(t, page, "waits for the decision of West.", "approve the study there", "An AUC of 0.9.", `<span class="cells">  age   0.5`)
 	if strings.Contains(page, "<h2>Round 1") {
 		t.Error("the earlier study's round stands under the name of the next")
 	}
@@ -278,4 +278,12 @@ func TestABadLineIsExplained(t *testing.T) {
 	s := newScript("north", "south", "east", "west")
 	s.setState(4, "corrupt")
 	expectAll(t, s.render(t, ""), "West now sends damaged posts. The others fetch intact copies")
+}
+
+func TestTheWaitAfterARestartIsExplained(t *testing.T) {
+	s := newScript("north", "south", "east", "west")
+	s.begin(3, all...)
+	s.setState(4, "kill")
+	s.setState(3, "kill", standing.Running)
+	expectAll(t, s.render(t, ""), "East has restarted from its disk. It waits ten seconds for West")
 }

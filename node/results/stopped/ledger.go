@@ -8,6 +8,7 @@ import (
 
 	"consilium/internal/base/durable"
 	"consilium/internal/base/words"
+	"consilium/node/results/training"
 	"consilium/node/roster"
 	"consilium/protocol"
 )
@@ -101,8 +102,8 @@ func (l ledger) confirmers() protocol.Set {
 
 // dueCaution returns what the results should say about the models of the other hospitals that took part. One that was absent from
 // the last sum cannot honestly have a later model, since the hospitals in that sum are a quorum. But it keeps the model from being final.
-func (l ledger) dueCaution(others protocol.Set, members *roster.Roster) string {
-	latest := 0
+func (l ledger) dueCaution(v View, source training.Source) string {
+	others, members, latest := v.Others, source.Roster, 0
 	for _, c := range l.Claims {
 		latest = max(latest, c.Trained)
 	}
@@ -116,6 +117,8 @@ func (l ledger) dueCaution(others protocol.Set, members *roster.Roster) string {
 		return fmt.Sprintf("This hospital missed the end of the training. Another hospital reports a later model, of round %d.", latest)
 	case l.Pinned || l.Final || awaited.Len() == 0:
 		return ""
+	case unheard.Len() > 0 && !v.Readers.Has(source.Self): // it has withdrawn, and the others may go on to the end without a word
+		return Unconfirmed
 	case unheard.Len() > 0:
 		return Unconfirmed + " " + describeAwaited(awaited, members)
 	}

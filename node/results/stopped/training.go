@@ -86,7 +86,7 @@ func (t *Training) IsDue(v View) bool {
 	if l.Own == nil || l.Outdated || t.unsaved || l.isFinal(v.Others) != l.Final {
 		return true
 	}
-	return !v.Reachable.Within(t.told) || len(t.sources(v)) > 0 || l.dueCaution(v.Others, t.Source.Roster) != l.Caution
+	return !v.Reachable.Within(t.told) || len(t.sources(v)) > 0 || l.dueCaution(v, t.Source) != l.Caution
 }
 
 // IsSettled reports whether the results reflect the claims of all hospitals that can be asked.
@@ -213,7 +213,7 @@ func (t *Training) describe(dir string) (*ownState, error) {
 // writeResults rewrites the results if their model or their caution is out of date.
 func (t *Training) writeResults(v View) error {
 	l := t.current()
-	caution := l.dueCaution(v.Others, t.Source.Roster)
+	caution := l.dueCaution(v, t.Source)
 	if caution == l.Caution && !l.Outdated {
 		return nil
 	}
