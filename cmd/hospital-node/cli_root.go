@@ -69,7 +69,7 @@ func newRoot(a *cli.App) *cobra.Command {
 	root.Flags().BoolVar(&version, "version", false, "print the version")
 	root.PersistentFlags().BoolVar(&a.JSON, "json", false, "one JSON document on standard output, diagnostics on standard error")
 	root.PersistentFlags().BoolVar(&a.Quiet, "quiet", false, "results only, no progress")
-	root.PersistentFlags().BoolVar(&a.Verbose, "verbose", false, "log more on standard error")
+	root.PersistentFlags().BoolVar(&a.Verbose, "verbose", false, "print every detail, and log more on standard error")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return cli.BadInput(flagHint(cmd, a.Args, err)) })
 
 	root.AddCommand(newDemo(a), newSim(a), newReproduce(a), newTestnet(a), newClient(a), newVersion(a))

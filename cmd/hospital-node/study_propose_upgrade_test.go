@@ -85,6 +85,26 @@ func TestATestnetResumesWithTheStudyOfItsRelease(t *testing.T) {
 	}
 }
 
+func TestATestnetSaysThatAnUpgradeHasEndedItsStudy(t *testing.T) {
+	long.SkipIfShort(t)
+	t.Parallel()
+
+	w := upgradedTestnet(t, "ask-000000", "privacy.epsilon = 3\nanalysis.Q = 'nnet(readmitted ~ age, adaptive = TRUE, revision = 5)'\n")
+	p := w.startTestnet("")
+	await.Until(t, "the study has ended at Aachen", func() bool {
+		l, err := service.NewClient(filepath.Join(w.dir, "testnet", "aachen")).Look(t.Context(), "ask-000000")
+		return err == nil && l.State.Closed()
+	})
+	p.stop()
+
+	p = w.startTestnet(threeTables + " --outcome readmitted")
+	defer p.stop()
+	if !p.prints("\nask-000000: ") || strings.Contains(p.output(), "approve") {
+		t.Errorf("want why the study has ended, and no approval:\n%s", p.output())
+	}
+	t.Log(p.output())
+}
+
 func TestClientsSayAgainAfterAnUpgrade(t *testing.T) {
 	long.SkipUnlessInterpreters(t)
 	t.Parallel()

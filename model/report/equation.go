@@ -40,11 +40,17 @@ func equationOf(a analysis.Answer) *equation {
 	return shown
 }
 
-// equationText returns the part of [Text] that has a regression's equation. It begins with a blank line, or is empty.
-func equationText(a analysis.Answer) string {
+// equationText returns the part of [Text] that has a regression's equation. It begins with a blank line, or is empty. With
+// isShort it only refers to an equation that would fill a terminal.
+func equationText(a analysis.Answer, isShort bool) string {
+	const maxRows = 20
+
 	e := equationOf(a)
 	if e == nil {
 		return ""
+	}
+	if isShort && len(e.Grid) > maxRows {
+		return "\nThe report and --verbose have the model's equation.\n"
 	}
 	return "\n" + e.Grid.text() + strings.Join(e.Rules, "\n") + "\n"
 }

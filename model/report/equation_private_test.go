@@ -28,12 +28,12 @@ func TestAPrivateEquationNamesTheQuestionThatEstimatesEffects(t *testing.T) {
 		a.Question = "nnet(" + c.outcome + " ~ .)"
 		a.Glance = map[string]analysis.Number{"risk.observed": c.rate}
 		a.Model.Patients = c.patients
-		if got := equationText(a); strings.Contains(got, "--ask") {
+		if got := equationText(a, false); strings.Contains(got, "--ask") {
 			t.Errorf("an exact equation is called shrunken:\n%s", got)
 		}
 
 		a.Model.Privacy = &privacy.Guarantee{}
-		got := equationText(a)
+		got := equationText(a, false)
 		if !strings.Contains(got, c.want+"\n") || strings.Contains(got, "an exact study") == strings.Contains(c.want, "--privacy") {
 			t.Errorf("got\n%s\nwant %s, which is called exact unless it is private", got, c.want)
 		}

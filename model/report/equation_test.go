@@ -146,7 +146,28 @@ func TestAllFormsHaveTheSameEquation(t *testing.T) {
 	}
 
 	a.Model.Network.Hidden = []int{1}
-	if text := equationText(a); text != "" {
+	if text := equationText(a, false); text != "" {
 		t.Errorf("a network with a hidden layer has the equation %s", text)
+	}
+}
+
+func TestATerminalGetsALongEquationOnlyOnRequest(t *testing.T) {
+	a := regressionWith(t, fitted.Probability, `"missing": "mean", "weights": [1, 2, 3, 4, 5, 6]`)
+	if text := (Lead{IsShort: true}).Text(a, nil); !strings.Contains(text, "intercept") {
+		t.Errorf("want the short equation in\n%s", text)
+	}
+
+	network, d := a.Model.Network, a.Model.Dictionary
+	for i := range 30 {
+		name := fmt.Sprint("marker", i)
+		d.Variables = append(d.Variables, *d.Find("crp"))
+		d.Variables[len(d.Variables)-1].Name = name
+		network.Columns = append(network.Columns, fitted.Standardised{Name: name, Factors: []fitted.Factor{{Variable: name}}, SD: 1})
+		network.Weights = append(network.Weights, 1)
+	}
+	for _, isShort := range []bool{false, true} {
+		if text := (Lead{IsShort: isShort}).Text(a, nil); strings.Contains(text, "marker29") == isShort {
+			t.Errorf("IsShort is %v, and the text is\n%s", isShort, text)
+		}
 	}
 }

@@ -29,7 +29,7 @@ func (l Lead) Text(a analysis.Answer, d *table.Dictionary) string {
 	}
 
 	if a.Network != nil {
-		return strings.Map(visible, l.networkText(a, d)) + equationText(a)
+		return strings.Map(visible, l.networkText(a, d)) + equationText(a, l.IsShort)
 	}
 
 	texts := []string{heading(a, d)}

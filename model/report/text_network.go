@@ -18,9 +18,8 @@ import (
 type Lead struct {
 	Lines []string // follow the figures
 
-	// These apply if --outcome has written the call.
-	IsHeadline bool // the first line says what the model predicts
-	HidesCall  bool // and the call is left out
+	IsHeadline bool // if --outcome has written the call, the first line says what the model predicts
+	IsShort    bool // such a call is left out, and so is any long equation
 }
 
 // networkText is [Text] for the protected answer of an nnet. It has no notes on method.
@@ -28,7 +27,7 @@ func (l Lead) networkText(a analysis.Answer, d *table.Dictionary) string {
 	call, _ := nnetcall.Read(a.Question)
 	figures := testFigures(a)
 	isHeadline := l.IsHeadline && call.IsGenerated() && figures != ""
-	showsCall := !isHeadline || !l.HidesCall
+	showsCall := !isHeadline || !l.IsShort
 
 	var lines []string
 	switch {

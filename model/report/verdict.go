@@ -63,13 +63,16 @@ func summary(a analysis.Answer, headline string) (sentences []string) {
 // reader must know before using it: the patients that it leaves out, its warnings and its guarantee.
 func Brief(a analysis.Answer, d *table.Dictionary) (first string, last []string) {
 	a = a.Protected()
+	first = cmp.Or(headline(a, true), subject(a)+".")
 	if a.Rows != nil && flow(a.Rows, d) != "" {
 		last = append(last, strings.Map(visible, patients(a, d)))
+	} else if a.Rows != nil {
+		first += " The study had " + people(a.Rows) + "."
 	}
 	if note := a.NoteFacts.InBrief(a.Note); note != "" {
 		last = append(last, strings.Map(visible, note))
 	}
-	return cmp.Or(headline(a, true), subject(a)+"."), append(last, summary(a, "")...)
+	return first, append(last, summary(a, "")...)
 }
 
 // subject returns "A regression predicts died = yes".

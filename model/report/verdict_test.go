@@ -35,7 +35,7 @@ func TestTheAnswerComesFirstAndOnlyAGeneratedCallIsLeftOut(t *testing.T) {
 	} {
 		a := analysis.Answer{Title: "Question 1", Question: c.call, Glance: c.glance, Network: &result.Network{}}
 		a.Event = "ill = yes"
-		lead := Lead{Lines: []string{"Chur missed much.", "It helped."}, IsHeadline: true, HidesCall: !c.isVerbose}
+		lead := Lead{Lines: []string{"Chur missed much.", "It helped."}, IsHeadline: true, IsShort: !c.isVerbose}
 		if got := lead.Text(a, nil); got != c.want {
 			t.Errorf("got\n%swant\n%s", got, c.want)
 		}

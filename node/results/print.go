@@ -26,7 +26,7 @@ func Text(p report.Page, r Reader) string {
 
 	var b strings.Builder
 	for i, answer := range p.Answers {
-		lead := report.Lead{IsHeadline: true, HidesCall: !r.IsVerbose}
+		lead := report.Lead{IsHeadline: true, IsShort: !r.IsVerbose}
 		if answer.Network != nil {
 			training := trainingOf(p, i)
 			lead.Lines = slices.Concat(r.Findings, training.Omissions(), training.Benefit())
