@@ -102,7 +102,6 @@ func TestATestnetSaysThatAnUpgradeHasEndedItsStudy(t *testing.T) {
 	if !p.prints("\nask-000000: ") || strings.Contains(p.output(), "approve") {
 		t.Errorf("want why the study has ended, and no approval:\n%s", p.output())
 	}
-	t.Log(p.output())
 }
 
 func TestClientsSayAgainAfterAnUpgrade(t *testing.T) {

@@ -143,11 +143,16 @@ func printResults(ctx context.Context, a *cli.App, home string, study *service.L
 		a.Printf("\nOnly for this hospital:\n%s\n", strings.Join(remarks, "\n"))
 	}
 
-	if a.Remote { // who learns no path of this machine
-		a.Printf("The files of the results are in the home.\n")
+	place := results.Locate(resultsIn(home, study))
+	switch {
+	case a.Remote: // who learns no path of this machine
+		a.Progressf("The files of the results are in the home.")
 		return r, nil
+	case r.Training == nil && len(answers) > 0: // hospitals may compare the standard output of their questions
+		a.Progressf("%s", place)
+	default:
+		a.Printf("%s\n", place)
 	}
-	a.Printf("%s\n", results.Locate(resultsIn(home, study)))
 	if len(answers) <= 1 && len(r.Training) == 1 {
 		adviseOnModel(a, home, resultsIn(home, study), study.Hash)
 	}
