@@ -173,7 +173,8 @@ func newPinnedStudy(t *testing.T, text string) *pinnedStudy {
 		bundle := &trainer.Bundle{}
 		err := trainer.Inspect(t.Context(), trainer.Config{Command: trainertest.Command(), Folder: t.TempDir()}, bundle,
 			trainer.Start{Settings: map[string]any{"clips": true, "examples": 500}})
-		return bundle.Encode(), err
+		// The digests are those of a stored pack, and this later key would change the study's hash.
+		return bytes.Replace(bundle.Encode(), []byte("tensor_levels = true\n"), nil, 1), err
 	})
 	require.NoError(t, err)
 	_, err = p.study.Settle(p.Roster.Thresholds())
