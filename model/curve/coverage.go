@@ -119,9 +119,9 @@ func (r Report) testOmissions() (sentences []string) {
 		ofFinal = r.Untested
 	}
 
-	examples := "test examples"
+	figures, examples := "The joint figures", "test examples"
 	if r.Estimated != nil {
-		examples = "patients"
+		figures, examples = "The figures that were estimated through noise", "patients"
 	}
 	describe := func(subject string, hospitals []string) {
 		if len(hospitals) > 0 {
@@ -129,7 +129,7 @@ func (r Report) testOmissions() (sentences []string) {
 		}
 	}
 	if len(r.Final) == 0 || slices.Equal(slices.Sorted(slices.Values(ofCurve)), slices.Sorted(slices.Values(ofFinal))) {
-		describe("The joint figures lack", ofCurve)
+		describe(figures+" lack", ofCurve)
 		return sentences
 	}
 	describe("The joint "+words.And(r.Metrics)+words.Plural(len(r.Metrics), " lacks", " lack"), ofCurve)

@@ -64,10 +64,13 @@ func (r Report) BelowAnswer(note string) Report {
 }
 
 // Brief returns the lines of a short summary that the report of an nnet supplies: whether joining has helped, and then the absences and
-// cautions. note is as in [Report.BelowAnswer].
-func (r Report) Brief(note string) (benefit, cautions []string) {
+// cautions. note is as in [Report.BelowAnswer]. A rehearsal's summary hasFigures of its own, which lack no hospital.
+func (r Report) Brief(note string, hasFigures bool) (benefit, cautions []string) {
 	r.isBrief = true
 	benefit, cautions = r.Benefit(), r.Omissions()
+	if hasFigures { // the omissions of the test come last
+		cautions = cautions[:len(cautions)-len(r.testOmissions())]
+	}
 
 	r = r.BelowAnswer(note).forTerminal()
 	r.ScoreGroups = 0 // the summary has no thresholds whose absence needs a reason

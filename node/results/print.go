@@ -54,7 +54,7 @@ func Text(p report.Page, r Reader) string {
 func brief(p report.Page, r Reader) string {
 	answer := p.Answers[0]
 	headline, remarks := report.Brief(answer, p.Dictionary)
-	benefit, cautions := trainingOf(p, 0).Brief(answer.NoteFacts.OnRun(answer.Note))
+	benefit, cautions := trainingOf(p, 0).Brief(answer.NoteFacts.OnRun(answer.Note), r.HasFigures)
 
 	lead := slices.Concat([]string{headline}, r.Findings, benefit)
 	if r.HasFigures {

@@ -96,6 +96,9 @@ func TestASurvivalFigureNamesWhomItLacks(t *testing.T) {
 	if text := Text(page, Reader{IsBrief: true}); !strings.Contains(text, lacks) {
 		t.Errorf("want %q in\n%s", lacks, text)
 	}
+	if text := Text(page, Reader{IsBrief: true, HasFigures: true}); strings.Contains(text, lacks) {
+		t.Errorf("a rehearsal's table covers all hospitals, but is followed by\n%s", text)
+	}
 	html, err := report.HTML(page)
 	for _, want := range []string{lacks, "and Oak (the training partly lacks Oak)"} {
 		if err != nil || !strings.Contains(string(html), want) {
