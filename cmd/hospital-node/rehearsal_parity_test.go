@@ -249,16 +249,3 @@ func TestADemoAsksAboutAHospitalWithAnotherUnit(t *testing.T) {
 		w.expect(printed, "does not fit", `confirm.weight = ["unit"]`)
 	}
 }
-
-func TestATestnetHoldsBackThePatientsOfItsDemo(t *testing.T) {
-	long.SkipIfShort(t)
-	t.Parallel()
-
-	w := newWorkspace(t, "dropouts")
-	const flags = "--name parity --outcome readmitted --exact --rounds 2 --scheme shamir"
-	rehearsed := w.rehearseLine("patients.csv", flags, exitOK).Answers
-	w.startTestnet("patients.csv " + flags)
-	if got, want := w.outcomeAt("hospital-1").Answers[0]["glance"], rehearsed[0]["glance"]; want == nil || !isNear(got, want, 1e-6) {
-		t.Errorf("the testnet's model has the figures %v, want the demo's %v", got, want)
-	}
-}

@@ -125,22 +125,7 @@ func (f Playground) Found(ctx context.Context, program string) (federation *Fede
 	if err == nil && f.LiftRules {
 		err = federation.LiftRules()
 	}
-	if err == nil && f.Study != "" {
-		err = f.seedDraws(federation)
-	}
 	return federation, f.Study, err
-}
-
-// seedDraws lets an exact study hold back the same test patients as its demo. A private one draws noise from the same secret.
-func (f Playground) seedDraws(federation *Federation) error {
-	s, err := study.Read(f.Study)
-	if err != nil || s.Privacy != nil {
-		return err
-	}
-	for _, m := range federation.members {
-		err = errors.Join(err, rig.SeedDraws(rig.Member{Name: m.Name, Home: m.Home}, seedOf(f.Settings.Seed)))
-	}
-	return err
 }
 
 // members returns the hospitals with the given tables.
