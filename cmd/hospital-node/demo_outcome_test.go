@@ -113,7 +113,8 @@ func TestAPrivateDemoEndsWithItsMethodWithoutNoise(t *testing.T) {
 
 	w := newWorkspace(t, "guide")
 	printed := w.run(exitOK, "demo "+threeTables+" dresden.csv --outcome readmitted --privacy 8 --scheme shamir --out model --verbose")
-	w.expect(printed, "Regression; 4 hospitals", "round 22 of 22", "22 were training steps", "estimated through noise", "bern alone", "trained by the same method")
+	w.expect(printed, "Regression; 4 hospitals", "round 22 of 22", "22 were training steps",
+		"estimated through noise", "bern alone", "trained by the same method")
 	if sums := figuresAfter(t, printed, `(\d+) sums in`)[0]; sums != 32 && sums != 33 { // noise can feign patients with several rows
 		t.Errorf("it has taken %v sums, want 32 or 33", sums)
 	}
@@ -162,7 +163,8 @@ func TestADemoOffersAnotherSeedAfterAPoorOptimum(t *testing.T) {
 		t.Fatalf("want a line with another seed in:\n%s", printed)
 	}
 
-	if before, after := figuresAfter(t, printed, `all together +[\d,]+ +(\S+)`), figuresAfter(t, w.run(exitOK, line[1]), `AUC of ([\d.]+) \(`); !(after[0] > before[0]) {
+	before := figuresAfter(t, printed, `all together +[\d,]+ +(\S+)`)
+	if after := figuresAfter(t, w.run(exitOK, line[1]), `AUC of ([\d.]+) \(`); !(after[0] > before[0]) {
 		t.Errorf("the AUC goes from %v to %v", before, after)
 	}
 }

@@ -77,7 +77,8 @@ func testComparison(t *testing.T, question string, stalledRound uint64) {
 			}))
 		}
 		for name, text := range outlets {
-			if i := slices.IndexFunc(figures, func(x float64) bool { return hasFigure(text, x) }); i >= 0 || strings.Contains(text, "Joining ") || strings.Contains(text, "patients alone") {
+			i := slices.IndexFunc(figures, func(x float64) bool { return hasFigure(text, x) })
+			if i >= 0 || strings.Contains(text, "Joining ") || strings.Contains(text, "patients alone") {
 				t.Errorf("%s has a hospital's comparison", name)
 			}
 		}

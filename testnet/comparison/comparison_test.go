@@ -32,7 +32,8 @@ func TestTheVerdictCountsTheHospitalsThatClearlyGain(t *testing.T) {
 		if !strings.Contains(table.Verdict, c.verdict) || !strings.Contains(brief, c.summary) || strings.Contains(brief, "oak") {
 			t.Errorf("%+v: got %q", c, brief)
 		}
-		if text, err := json.Marshal(table); err != nil || !strings.Contains(string(text), "oak alone") || !strings.Contains(table.Text(true), "oak alone") {
+		text, err := json.Marshal(table)
+		if err != nil || !strings.Contains(string(text), "oak alone") || !strings.Contains(table.Text(true), "oak alone") {
 			t.Errorf("%+v: want each hospital in the JSON and the verbose text, got %s, %v", c, text, err)
 		}
 	}
