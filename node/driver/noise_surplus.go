@@ -12,8 +12,8 @@ import "consilium/protocol"
 // open a smaller set than its description says.
 
 // Surplus returns by how many hospitals the minimum set of the first attempt at this step exceeds the floor, which is the smallest
-// set that the roster and the study allow. A tenth of the last set may drop out without costing a retry. It is 0 except in a training
-// by DP-SGD.
+// set that the roster and the study allow. A tenth of the last set may drop out without costing a retry. It is 0 except in a private
+// training.
 func (s Step) Surplus(floor int) int { return max(0, s.LastSet-s.LastSet/10-floor) }
 
 // floor returns the smallest set that any round of a step may reveal.

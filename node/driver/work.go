@@ -41,7 +41,7 @@ type Terms struct {
 	// Charged numbers the sums of a private training from 1, in their order. A hospital contributes to each at most once: see stepMark.
 	// It is 0 for all other sums.
 	Charged int
-	// LastSet is the number of hospitals in the previous sum of a training by DP-SGD, or 0: see [Step.Surplus].
+	// LastSet is the number of hospitals in the previous sum of a private training, or 0: see [Step.Surplus].
 	LastSet int
 	// Skippable marks a charged step that Work.Apply passes over if it gets nil: see skipOpenedStep.
 	Skippable bool
