@@ -12,7 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 )
 
-var pictures = flag.String("pictures", "", "the folder to which TestPictures writes the README's pictures")
+var pictures = flag.String("pictures", "", "the folder to which TestPictures writes the manual's pictures")
 
 // readmeStudy is what the README's commands have in common.
 var readmeStudy = strings.Fields("../../examples/dropouts/patients.csv --outcome readmitted --model mlp --scheme paillier")
@@ -28,7 +28,7 @@ func savePicture(t *testing.T, name string, data []byte) {
 	}
 }
 
-// TestPictures makes the README's pictures by its commands, and looks at the testnet's page with 16 hospitals:
+// TestPictures makes the pictures of the README and the manual by their commands, and looks at the testnet's page with 16 hospitals:
 //
 //	go -C tools test ./browser -run TestPictures -pictures ../../docs/figures
 func TestPictures(t *testing.T) {
