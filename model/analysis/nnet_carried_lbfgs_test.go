@@ -279,8 +279,11 @@ func TestARegressionKeepsTheBestModelThatAllHaveTested(t *testing.T) {
 // untilFirstGradient returns the state before the first round of training, and the number of sums that have led to it.
 func untilFirstGradient(t *testing.T, arguments string, tables []*table.Table) (all Together, known Known, sums int) {
 	t.Helper()
-	all = Together{question(t, "nnet("+arguments+")", Context{Dictionary: tables[0].Dictionary, Carry: true})}
+	all = Together{unlimited(t, "nnet("+arguments+")", Context{Dictionary: tables[0].Dictionary, Carry: true})}
 	for known = (Known{}); all.TrainingRound(known) == 0; sums++ {
+		if all.Next(known) == 0 {
+			t.Fatalf("%s ends before its training: %s", arguments, all.Answer(known)[0].Refused)
+		}
 		if models, spare := all.Networks(known); models != nil || spare > 0 {
 			t.Fatalf("%s: %d hospitals may miss sum %d", arguments, spare, sums+1)
 		}

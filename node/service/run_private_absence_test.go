@@ -54,7 +54,7 @@ func (f *federation) resultsAt(i int, name string) *Results {
 	f.t.Helper()
 	f.wait(i, name, proposal.Finished)
 	return await.State(f.t, "the results are written", func() (*Results, bool) {
-		results, err := NewClient(f.Homes[i]).Results(f.t.Context(), name, ResultsView{})
+		results, err := NewClient(f.Homes[i]).Results(f.t.Context(), name, ResultsView{IsVerbose: true})
 		return results, err == nil
 	})
 }
