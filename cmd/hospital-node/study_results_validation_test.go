@@ -33,7 +33,7 @@ func TestAHelperReadsTheFiguresOfPredictAndHandsOutNone(t *testing.T) {
 
 	outlets := w.outletsOf("testnet/bern", name)
 	w.run(exitOK, "study watch --home testnet/chur "+name)
-	outlets["another hospital's results"] = w.run(exitOK, "study results --home testnet/chur "+name)
+	outlets["another hospital's results"] = w.run(exitOK, "study results --verbose --home testnet/chur "+name)
 	local := regexp.MustCompile(`Validation on|Scored against|"validation"|events observed|validation\.txt`)
 	for outlet, text := range outlets {
 		if found := local.FindString(text); text == "" || found != "" {
