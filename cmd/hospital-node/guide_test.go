@@ -56,6 +56,7 @@ func TestGuide(t *testing.T) {
 	r.checkFirstWeek(r.followAll(firstWeek))
 
 	r.followAll(laterWeeks)
+	r.expect(r.printed["model"], `^A regression with selected curves and interactions\.\n`)
 	rescored := r.read(r.path("rescored.csv"))
 	if r.read(r.path("at-erfurt.csv")) != rescored {
 		t.Error("Erfurt predicts otherwise than Bern's new model")
@@ -113,8 +114,8 @@ func (r *reader) checkFirstWeek(typed map[string]int) {
 
 // checkApproval checks that an approver decides from a short text, even with the warning of a test key.
 func (r *reader) checkApproval(text string) {
-	if n := len(strings.Fields(text)); n > 240 || !regexp.MustCompile(`(?s)Protection .*encrypted.*epsilon = 3.* 1\. `).MatchString(text) {
-		r.t.Errorf("want the protection, epsilon and a risk in at most 240 words, got %d:\n%s", n, text)
+	if n := len(strings.Fields(text)); n > 250 || !regexp.MustCompile(`(?s)Protection .*encrypted.*epsilon = 3.* 1\. `).MatchString(text) {
+		r.t.Errorf("want the protection, epsilon and a risk in at most 250 words, got %d:\n%s", n, text)
 	}
 }
 

@@ -177,7 +177,7 @@ func TestAProposedProgramGetsTheSpellingThatItReads(t *testing.T) {
 	const propose = "study propose --home testnet/bern --program '/usr/bin/python3 train.py' --exact"
 	for _, name := range []string{"age", "Age"} {
 		w.write("train.py", fmt.Sprintf("import consilium\nconsilium.table()[%q]\n", name)+countingProgram)
-		w.expect(w.run(exitInput, propose), "nothing is proposed yet", "\n"+name+" ")
+		w.expect(w.run(exitInput, propose), "nothing is proposed yet", "values     "+name+" (")
 	}
 
 	// A dictionary that the hospital already has stays as it is.

@@ -10,6 +10,7 @@ import (
 	"consilium/cmd/hospital-node/internal/cli"
 	"consilium/internal/base/words"
 	"consilium/model/fitted"
+	"consilium/model/nnetcall"
 	"consilium/model/onnx"
 	"consilium/node/results"
 )
@@ -79,6 +80,10 @@ func exportModel(ctx context.Context, a *cli.App, f *modelExportFlags) (*modelEx
 	if err := cli.WriteOutput(f.out, data, 0o644); err != nil {
 		return nil, cli.BadInput(err)
 	}
-	a.Printf("%s\n%s: %s\n", m.Formula, f.out, m.Predicts)
+	kind := m.Formula
+	if call, isCall := nnetcall.Read(m.Question); isCall && m.Network != nil && len(m.Network.Hidden) > 0 { // it has no short formula
+		kind = words.Capital(call.Model()) + "."
+	}
+	a.Printf("%s\n%s: %s\n", kind, f.out, m.Predicts)
 	return r, nil
 }
