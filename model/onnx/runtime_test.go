@@ -375,7 +375,7 @@ func TestHeartInAnotherRuntime(t *testing.T) {
 	}
 	for _, question := range []string{
 		"glm(disease ~ age*sex + cp + thalach + exang + oldpeak, binomial)",
-		"lm(thalach ~ age + sex*cp)",
+		"lm(thalach ~ age + sex + age*cp)",
 		"nnet(disease ~ age*sex + cp + thalach, hidden = c(4, 3), rounds = 30)",
 		"nnet(thalach ~ age + cp, hidden = 3, rounds = 30)",
 	} {

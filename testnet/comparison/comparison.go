@@ -95,18 +95,21 @@ func New(caption, unit string, alone, together []Model, joint Model) *Table {
 
 // judge says for how many hospitals the joint model is clearly better than their own. A hospital without a model gains from any.
 func (m metric) judge(alone []Model, joint Model) string {
-	paid := 0
+	paid, hasAny := 0, false
 	for _, model := range alone {
 		own, has := model.Metrics[m.name]
+		hasAny = hasAny || has
 		if x := joint.Metrics[m.name]; !has || m.isError && x < own*(1-curve.LeastRelativeGain) || !m.isError && x >= own+curve.LeastGain {
 			paid++
 		}
 	}
 
-	switch paid {
-	case len(alone):
+	switch {
+	case !hasAny:
+		return "Joining paid: no hospital could fit this model alone."
+	case paid == len(alone):
 		return fmt.Sprintf("Joining paid: the joint model beats all %d hospitals alone.", paid)
-	case 0:
+	case paid == 0:
 		return "Joining did not clearly pay: every hospital does about as well alone, or better."
 	}
 	return fmt.Sprintf("Joining clearly paid for %d of the %d hospitals.", paid, len(alone))

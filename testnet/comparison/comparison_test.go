@@ -49,3 +49,10 @@ func TestAPrivateModelCountsAHospitalThatWasLongAwayInPart(t *testing.T) {
 		}
 	}
 }
+
+func TestNoHospitalIsBeatenIfNoneHasAModel(t *testing.T) {
+	joint := Model{Name: "together", Metrics: map[string]float64{"auc": 0.9}}
+	if got := New("", "patient", []Model{{Name: "a"}, {Name: "b"}}, []Model{joint}, joint).Verdict; !strings.Contains(got, "no hospital could fit") {
+		t.Errorf("the verdict is %q, want it to say that no hospital has a model", got)
+	}
+}
