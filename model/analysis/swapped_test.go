@@ -33,6 +33,6 @@ func TestNobodyIsAloneInHisPartOfTheRange(t *testing.T) {
 		}
 	}
 	if told > 20 {
-		t.Errorf("of %d of 60 it is told whether they died", told)
+		t.Errorf("the histogram reveals the outcome of %d of 60 patients, want at most 20", told)
 	}
 }
